@@ -73,7 +73,7 @@ export const LABELS = {
 export const ROLE_VOTER = 'voter';
 /** Role of a voter that is closed to clients until it is verified again. The PodDisruptionBudget still protects it. */
 export const ROLE_UNVERIFIED = 'unverified';
-/** Role of a verified voter that gets no new clients, because it is slow or about to block. */
+/** Role of a verified voter that gets no new clients, because it is slow, or about to block or stop. */
 export const ROLE_DIVERTED = 'diverted';
 /** Role of an old member's Pod that is about to be removed, so that it receives no new clients. */
 export const ROLE_LEAVING = 'leaving';
@@ -136,6 +136,8 @@ export const ANNOTATIONS = {
   metadata: `${GROUP}/applied-metadata`,
   /** On a Pod: the annotations for node autoscalers that the controller has set, as JSON. Any others are the user's. */
   eviction: `${GROUP}/applied-eviction`,
+  /** On a Pod: when it left the client Service because it was about to be stopped. */
+  divertedAt: `${GROUP}/diverted-at`,
   /** On a Pod: ID of the container whose cluster ID, member ID and revision the controller last verified. */
   verifiedContainer: `${GROUP}/verified-container`,
   /** On a Pod that restores a snapshot: the snapshot's location and the hash of the Pod's template. */

@@ -1,13 +1,15 @@
 /** Takes members out of the client Service for a while. They keep voting, and their open connections stay. */
-import { LABELS, ROLE_DIVERTED, ROLE_VOTER } from '../../../api/names.ts';
+import { ANNOTATIONS, LABELS, ROLE_DIVERTED, ROLE_VOTER } from '../../../api/names.ts';
 import { canDivert } from '../../core/cluster/maintenance.ts';
+import type { Slot } from '../../core/cluster/state.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
+import { canLeaveService } from '../../core/updates/stopping.ts';
 import { sleep } from '../../ports/clock.ts';
 import { MAX_HASHED_BYTES } from '../../ports/etcd.ts';
 import { DONE, type Outcome, patchPod, type StepContext } from '../writes.ts';
 
 /** The time for the EndpointSlice controller and kube-proxy, which syncs at most once a second. */
-const PROPAGATION_MS = 1_500;
+export const PROPAGATION_MS = 1_500;
 
 const setDiverted = (stepCtx: StepContext, pod: ObjectName, away: boolean): Promise<void> =>
   patchPod(stepCtx, pod, { labels: { [LABELS.role]: away ? ROLE_DIVERTED : ROLE_VOTER } });
@@ -31,4 +33,23 @@ export const divertBeforeBlocking = async (
   if (inUse <= MAX_HASHED_BYTES || !canDivert(stepCtx.decision.clusterState, pod.uid)) return;
   await setDiverted(stepCtx, pod, true);
   await sleep(stepCtx.ctx.clock, PROPAGATION_MS, stepCtx.signal);
+};
+
+/**
+ * Prepares a member that is about to stop.
+ * @returns the milliseconds to wait, or 0. The step has to be planned again after a wait, so that its safety checks are current.
+ */
+export const divertBeforeStopping = async (stepCtx: StepContext, slot: Slot | undefined): Promise<number> => {
+  const { now } = stepCtx.observed;
+  if (slot?.pod === undefined || !canLeaveService(stepCtx.decision.clusterState, slot)) return 0;
+  if (slot.pod.diverted === true) {
+    const remainingMs = (slot.pod.divertedAt ?? 0) + PROPAGATION_MS - now;
+    // A longer time means that the previous controller's clock was ahead.
+    return remainingMs > 0 && remainingMs <= PROPAGATION_MS ? remainingMs : 0;
+  }
+  await patchPod(stepCtx, slot.pod, {
+    labels: { [LABELS.role]: ROLE_DIVERTED },
+    annotations: { [ANNOTATIONS.divertedAt]: new Date(now).toISOString() },
+  });
+  return PROPAGATION_MS;
 };

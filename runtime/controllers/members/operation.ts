@@ -20,6 +20,7 @@ import {
   type StepContext,
   writeMemberStatus,
 } from '../writes.ts';
+import { divertBeforeStopping } from './divert.ts';
 import { clearRequestAnnotation } from './requests.ts';
 
 const MAX_CORRUPT_MEMBERS = 8;
@@ -90,12 +91,17 @@ export const moveLeader = async (stepCtx: StepContext, step: StepOf<'MoveLeader'
   );
 };
 
-export const removeMember = async (stepCtx: StepContext, { memberID }: StepOf<'RemoveMember'>): Promise<Outcome> =>
-  callFirstAccepting(
+export const removeMember = async (stepCtx: StepContext, { memberID }: StepOf<'RemoveMember'>): Promise<Outcome> => {
+  const slot = stepCtx.decision.clusterState.occupied.find((one) => one.memberID === memberID);
+  const recheckMs = await divertBeforeStopping(stepCtx, slot);
+  // 'early' would write the member's status, which costs circuit-breaker budget.
+  if (recheckMs > 0) return { was: 'done', recheckMs };
+  return callFirstAccepting(
     verifiedClients(stepCtx, memberID),
     (client) => client.memberRemove(memberID, { signal: stepCtx.signal }),
     'MemberNotFound',
   );
+};
 
 export const commitEntry = async (stepCtx: StepContext, step: StepOf<'CommitEntry'>): Promise<Outcome> => {
   const { ctx, signal } = stepCtx;

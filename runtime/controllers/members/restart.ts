@@ -22,6 +22,7 @@ import {
   reserveSlot,
   type StepContext,
 } from '../writes.ts';
+import { divertBeforeStopping } from './divert.ts';
 import { useEarlyVolume } from './early-volume.ts';
 import { countRepair } from './repair-budget.ts';
 import { clearRequestAnnotation } from './requests.ts';
@@ -117,11 +118,16 @@ export const bringUp = async (stepCtx: StepContext, step: StepOf<'BringUp'>): Pr
 };
 
 export const restartPods = async (stepCtx: StepContext, step: StepOf<'DeletePods'>): Promise<Outcome> => {
-  await countRepair(stepCtx, step.repair);
+  const { quorum, occupied } = stepCtx.decision.clusterState;
   // Update the phase before deleting the Pod, because afterwards nothing would show that the downtime is planned.
-  const { quorum } = stepCtx.decision.clusterState;
   if (step.reason === 'RollingOut' && quorum !== undefined && quorum.status.phase !== 'Updating')
     await patchQuorumStatus(stepCtx, {});
+  if (step.reason === 'RollingOut' || step.reason === 'Defragmenting') {
+    const slot = occupied.find(({ pod }) => pod?.uid === step.pods[0]?.uid);
+    const recheckMs = await divertBeforeStopping(stepCtx, slot);
+    if (recheckMs > 0) return { was: 'early', recheckMs, why: 'the Pod is leaving the client Service' };
+  }
+  await countRepair(stepCtx, step.repair);
   await deletePods(stepCtx, step.pods);
   return DELETION_REQUESTED;
 };

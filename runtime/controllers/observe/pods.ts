@@ -129,6 +129,7 @@ export const observedPod = async (
     controllerUID: controllerUID(pod),
     voterRole: role === ROLE_VOTER || role === ROLE_DIVERTED,
     diverted: role === ROLE_DIVERTED || undefined,
+    divertedAt: role === ROLE_DIVERTED ? milliseconds(metadata.annotations?.[ANNOTATIONS.divertedAt]) : undefined,
     awaitsFiles: awaitsFiles(pod) || undefined,
     config,
     trust: readTrust(pod),

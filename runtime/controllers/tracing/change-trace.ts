@@ -259,9 +259,9 @@ export const createChangeTracer = (ctx: ControllerContext, onEnd: (end: ChangeEn
       recordStep(changes.recorded, reconcile);
       return;
     }
-    // A defragmentation that is waiting for the concurrency limit has not started, and would otherwise count as a
-    // change on every reconcile.
-    const waits = step.do === 'DefragmentAsked' && reconcile.outcome === 'early';
+    // A defragmentation or restart that is postponed has not started, and would otherwise count as a change on every
+    // reconcile.
+    const waits = (step.do === 'DefragmentAsked' || step.do === 'DeletePods') && reconcile.outcome === 'early';
     if (changes.observed === undefined && !waits) {
       const begun = changeStartedBy(decision);
       if (begun !== undefined) changes.observed = await startTracking(cluster, begun, decision, signal);

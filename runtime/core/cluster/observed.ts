@@ -167,6 +167,8 @@ export type ObservedPod = {
   readonly voterRole: boolean;
   /** Set if the client Service leaves this voter out for now. */
   readonly diverted?: true | undefined;
+  /** When that began, if the reason was that the Pod is about to be stopped. */
+  readonly divertedAt?: Instant | undefined;
   /** Set until Velero has filled the volume, which it does only through this Pod. */
   readonly awaitsFiles?: true | undefined;
   /** The annotation that holds the configuration for etcd's next start. */

@@ -18,7 +18,8 @@ const canRestart = (slot: Slot): boolean =>
 /** Undefined if the member has had no clients since it was selected, is done in a moment, or must not restart. */
 export const closeConnections = (s: ClusterState, slot: Slot): Step | undefined => {
   const { pod, member } = slot;
-  if (pod === undefined || pod.diverted === true || !isLarge(pod) || !staysDiverted(s, slot)) return undefined;
+  const hasHadClients = pod?.diverted !== true || pod.divertedAt !== undefined;
+  if (pod === undefined || !hasHadClients || !isLarge(pod) || !staysDiverted(s, slot)) return undefined;
   if (!canRestart(slot) || activeAlarms(s).length > 0) return undefined;
   const why = `${member.name} restarts so that its clients move to other members before it is defragmented`;
   return waitForFollowers(s, 'Defragmenting') ?? { do: 'DeletePods', reason: 'Defragmenting', why, pods: [named(pod)] };

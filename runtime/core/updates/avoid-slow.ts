@@ -6,6 +6,7 @@ import { isReplacingData } from '../cluster/seeding-view.ts';
 import { isAvoided } from '../cluster/slow-members.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, majority, type Slot } from '../cluster/state.ts';
 import { successor } from './drain.ts';
+import { isAboutToStop } from './stopping.ts';
 
 /** The slow members, as long as all others serve and have a quorum without them. */
 const dispensable = (s: ClusterState): readonly Slot[] => {
@@ -14,7 +15,7 @@ const dispensable = (s: ClusterState): readonly Slot[] => {
   return others.length >= majority(s.occupied.length) && others.every(({ serving }) => serving) ? slow : [];
 };
 
-/** Returns a member to the client Service once it is neither slow nor about to be defragmented. */
+/** Returns a member to the client Service once it is neither slow nor about to be defragmented or stopped. */
 export const returnToClients: Rule = {
   whileSuspended: 'act',
   evaluate: (s) => {
@@ -22,7 +23,7 @@ export const returnToClients: Rule = {
     if (isReplacingData(s.quorum?.status)) return undefined;
     const diverted = s.occupied.filter(({ pod }) => pod?.diverted === true && !pod.deleting);
     if (diverted.length === 0) return undefined;
-    const staying = [...dispensable(s), ...diverted.filter((slot) => staysDiverted(s, slot))];
+    const staying = [...dispensable(s), ...diverted.filter((slot) => staysDiverted(s, slot) || isAboutToStop(s, slot))];
     const pods = diverted.flatMap((slot) => (slot.pod === undefined || staying.includes(slot) ? [] : named(slot.pod)));
     return pods.length === 0 ? undefined : { do: 'DivertClients', pods, away: false };
   },
