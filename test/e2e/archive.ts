@@ -21,7 +21,10 @@ export const archiverReport = async (ns: TestNamespace): Promise<ArchiverReport>
 };
 
 /** Waits until all writes so far are restorable. It asks the archiver, because the status is written only rarely. */
-export const waitUntilArchived = (ns: TestNamespace): Promise<NonNullable<ArchiverReport['archive']>> => {
+export const waitUntilArchived = (
+  ns: TestNamespace,
+  wait = { deadlineMs: 300_000 },
+): Promise<NonNullable<ArchiverReport['archive']>> => {
   const now = Date.now();
   return eventually(
     'all writes are archived',
@@ -32,6 +35,6 @@ export const waitUntilArchived = (ns: TestNamespace): Promise<NonNullable<Archiv
       const isArchived = archive?.needsBase === false && Date.parse(archive.archivedUntil ?? '') > now;
       return isArchived ? archive : notYet(JSON.stringify(report));
     },
-    { deadlineMs: 300_000 },
+    wait,
   );
 };

@@ -110,7 +110,7 @@ export const operatorSubject = async (
     },
     settle: async () => {
       await ready(ns, NAME, SLOW);
-      await waitUntilArchived(ns);
+      await waitUntilArchived(ns, SLOW);
       await eventually(
         'no snapshot is being taken',
         async () => {
