@@ -2,6 +2,7 @@
  * Measures how long each kind of work takes with a large database on disk, ending with a rebuild after the namespace is
  * lost. Needs the local cluster. ETCD_OPERATOR_BENCH_MB, _REPLICAS and _OPERATIONS select other cases.
  */
+import { s3 } from '../../cluster/addons.ts';
 import { watchReadyEndpoints } from '../../e2e/client.ts';
 import { loseNamespace } from '../../e2e/disaster.ts';
 import { getCluster } from '../../e2e/etcd-cluster.ts';
@@ -19,12 +20,27 @@ import { NAME, operatorSubject, SLOW } from './subjects.ts';
 const OPERATIONS = ['snapshot', 'restore test', 'restart', 'defragmentation'];
 /** Leaves room for etcd's overhead, which is a tenth with these values. */
 const QUOTA_BYTES_PER_MB = 1_500_000;
+const MAX_MB_WITH_XATTRS = 5_000;
 const REBUILD_BUDGET = { megabytes: 1_000, seconds: 90 };
 
 const secondsFor = async (work: () => Promise<unknown>): Promise<number> => {
   const began = performance.now();
   await work();
   return (performance.now() - began) / 1000;
+};
+
+/**
+ * versitygw lists an object's parts in an extended attribute, which on ext4 is too small for 8 GB. This restarts it with its
+ * metadata in files, and deletes all buckets.
+ */
+const allowLargeObjects = async ({ cluster }: TestNamespace): Promise<void> => {
+  const args = ['--port', ':7070', '--region', s3.region, 'posix', '--sidecar=/metadata', '/data'];
+  const spec = {
+    containers: [{ name: 'versitygw', args, volumeMounts: [{ name: 'metadata', mountPath: '/metadata' }] }],
+    volumes: [{ name: 'metadata', emptyDir: {} }],
+  };
+  await cluster.kubectl(['-n', 's3', 'patch', 'deployment/s3', '-p', JSON.stringify({ spec: { template: { spec } } })]);
+  await cluster.kubectl(['-n', 's3', 'rollout', 'status', 'deployment/s3']);
 };
 
 /** Returns the seconds from applying the manifests until the first write. */
@@ -46,6 +62,7 @@ const rebuild = async (ns: TestNamespace): Promise<number> => {
 };
 
 const benchSize = async (ns: TestNamespace, megabytes: number, replicas: number): Promise<Measurement[]> => {
+  if (megabytes > MAX_MB_WITH_XATTRS) await allowLargeObjects(ns);
   // A restore needs room for three copies.
   const size = `${Math.max(8, Math.ceil(megabytes / 250))}Gi`;
   const subject = await operatorSubject(ns, { size }, replicas, { quotaBackendBytes: megabytes * QUOTA_BYTES_PER_MB });

@@ -134,7 +134,7 @@ export const operatorSubject = async (
       },
       snapshot: () => takeSnapshot(ns, `bench-${++count}`, destination, NAME, SLOW),
       'restore test': async () => {
-        const name = (await getCluster(ns, NAME)).status?.backups?.lastSnapshot ?? notYet('there is no snapshot');
+        const name = (await ns.list(allKinds.etcdsnapshots))[0]?.metadata.name ?? notYet('there is no snapshot');
         const request = `bench-${++count}`;
         await ns.kubectl(['annotate', '--overwrite', 'etcdsnapshot', name, `${ANNOTATIONS.prove}=${request}`]);
         const finished = async () => {
