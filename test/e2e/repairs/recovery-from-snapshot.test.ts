@@ -12,6 +12,7 @@ import { type Bucket, ensureBucket } from '../bucket.ts';
 import { put, read, watchFrom } from '../client.ts';
 import {
   condition,
+  edit,
   etcdCluster,
   getCluster,
   getQuorum,
@@ -69,16 +70,6 @@ const waitForSnapshot = (ns: TestNamespace, name: string): Promise<EtcdSnapshotS
     { deadlineMs: 120_000 },
   );
 
-const confirmRecovery = (ns: TestNamespace, spec: unknown): Promise<string> =>
-  ns.kubectl([
-    'patch',
-    'etcdclusters.etcd-operator.cozystack.io',
-    'demo',
-    '--type=merge',
-    '-p',
-    JSON.stringify({ spec }),
-  ]);
-
 const destroy = async (ns: TestNamespace, members: readonly string[]): Promise<void> => {
   const names = (await Promise.all(members.map((member) => podOf(ns, member)))).map(({ metadata }) => metadata.name);
   await ns.kubectl(['delete', 'pvc', ...names, '--wait=false']);
@@ -97,7 +88,7 @@ const waitForNewCluster = (ns: TestNamespace, lostID: string): Promise<void> =>
   );
 
 /** The recovery line for the spec, exactly as the condition prints it. */
-const parseRecoveryLine = (message: string): unknown =>
+const parseRecoveryLine = (message: string): object =>
   parse(/recovery: \{[^}]*\}/.exec(message)?.[0] ?? assert.fail(`no line to copy in: ${message}`));
 
 const skip = !cluster.local
@@ -166,9 +157,9 @@ describe('a lost cluster', { skip }, () => {
       t.diagnostic(`Available: ${further.message}`);
       assert.equal((await getQuorum(ns, 'demo')).status?.furthest?.kind, 'Snapshot');
       // Scale down in the same edit, because the rest of the test is faster with one member.
-      const line = parseRecoveryLine(further.message ?? '') as object;
+      const line = parseRecoveryLine(further.message ?? '');
       const edited = performance.now();
-      await confirmRecovery(ns, { ...line, replicas: 1 });
+      await edit(ns, 'demo', { ...line, replicas: 1 });
       await waitForNewCluster(ns, before.clusterID);
       t.diagnostic(`serving again ${Math.round(performance.now() - edited)} ms after the edit`);
       await ready(ns, 'demo', { deadlineMs: 240_000 });
@@ -188,7 +179,11 @@ describe('a lost cluster', { skip }, () => {
       await ns.apply(snapshot('second'));
       const second = await waitForSnapshot(ns, 'second');
       const observed = await write(ns, 40, 50);
+      // Otherwise the operator could start a stand-in between the deletions of the volume and the Pod.
+      await edit(ns, 'demo', { suspend: true });
+      await condition(() => getQuorum(ns, 'demo'), 'Progressing', { status: 'False', reason: 'ClusterSuspended' });
       await destroy(ns, [(await podsOf(ns, 'demo'))[0]?.metadata.labels?.[LABELS.member] ?? '']);
+      await edit(ns, 'demo', { suspend: null });
       const lost = await condition(
         () => getCluster(ns, 'demo'),
         'Available',
@@ -211,7 +206,7 @@ describe('a lost cluster', { skip }, () => {
       const flipped = Buffer.from(bytes);
       flipped[9_000] = (flipped[9_000] ?? 0) ^ 1;
       await objects.put(key, one(flipped), { owner });
-      await confirmRecovery(ns, parseRecoveryLine(lost.message ?? ''));
+      await edit(ns, 'demo', parseRecoveryLine(lost.message ?? ''));
       const refused = await condition(
         () => getCluster(ns, 'demo'),
         'Progressing',
@@ -295,7 +290,7 @@ describe('a lost cluster', { skip }, () => {
         { deadlineMs: 120_000 },
       );
       const edited = performance.now();
-      await confirmRecovery(ns, parseRecoveryLine(message));
+      await edit(ns, 'demo', parseRecoveryLine(message));
       await waitForNewCluster(ns, before.clusterID);
       t.diagnostic(`serving again ${Math.round(performance.now() - edited)} ms after the edit`);
       await demo.waitForPassword('new password', 'old password');
