@@ -215,7 +215,8 @@ const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
   const cause = outcome.was === 'refused' ? outcome.cause : undefined;
   if (outcome.was === 'early' && history.repeats === 0) log.info({ ...fields, why: outcome.why }, 'step postponed');
   if (cause !== undefined) log.warn({ ...fields, reason: cause.reason, message: cause.message }, 'step refused');
-  const dueMs = await updateStatus(ctx, decision, history, signal, cause);
+  const isBrief = outcome.was === 'early' && outcome.isBrief === true;
+  const dueMs = isBrief ? undefined : await updateStatus(ctx, decision, history, signal, cause);
   const delayMs = outcome.was === 'early' ? outcome.recheckMs : retryDelayMs(decision, history);
   return {
     decision,

@@ -30,8 +30,8 @@ export const DELETION_REQUESTED: Outcome = { was: 'done', recheckMs: 200 };
 export type Outcome =
   /** The step succeeded. Requeue immediately, or after `recheckMs`. */
   | { readonly was: 'done'; readonly recheckMs?: number }
-  /** The step cannot run yet. Retry after `recheckMs`. */
-  | { readonly was: 'early'; readonly recheckMs: number; readonly why: string }
+  /** The step cannot run yet. Retry after `recheckMs`. A brief wait is not worth a status write. */
+  | { readonly was: 'early'; readonly recheckMs: number; readonly why: string; readonly isBrief?: true }
   /** The API server or etcd rejected the step. The reconcile reports the error and requeues with a longer delay. */
   | { readonly was: 'refused'; readonly cause: Cause; readonly isTransient?: boolean };
 

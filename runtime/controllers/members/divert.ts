@@ -35,21 +35,31 @@ export const divertBeforeBlocking = async (
   await sleep(stepCtx.ctx.clock, PROPAGATION_MS, stepCtx.signal);
 };
 
+const leavingFor = (recheckMs: number): Outcome => ({
+  was: 'early',
+  recheckMs,
+  why: 'the Pod is leaving the client Service',
+  isBrief: true,
+});
+
 /**
  * Prepares a member that is about to stop.
- * @returns the milliseconds to wait, or 0. The step has to be planned again after a wait, so that its safety checks are current.
+ * @returns undefined if it may stop now. Otherwise the step is planned again, so that its safety checks are current.
  */
-export const divertBeforeStopping = async (stepCtx: StepContext, slot: Slot | undefined): Promise<number> => {
+export const divertBeforeStopping = async (
+  stepCtx: StepContext,
+  slot: Slot | undefined,
+): Promise<Outcome | undefined> => {
   const { now } = stepCtx.observed;
-  if (slot?.pod === undefined || !canLeaveService(stepCtx.decision.clusterState, slot)) return 0;
+  if (slot?.pod === undefined || !canLeaveService(stepCtx.decision.clusterState, slot)) return undefined;
   if (slot.pod.diverted === true) {
     const remainingMs = (slot.pod.divertedAt ?? 0) + PROPAGATION_MS - now;
     // A longer time means that the previous controller's clock was ahead.
-    return remainingMs > 0 && remainingMs <= PROPAGATION_MS ? remainingMs : 0;
+    return remainingMs > 0 && remainingMs <= PROPAGATION_MS ? leavingFor(remainingMs) : undefined;
   }
   await patchPod(stepCtx, slot.pod, {
     labels: { [LABELS.role]: ROLE_DIVERTED },
     annotations: { [ANNOTATIONS.divertedAt]: new Date(now).toISOString() },
   });
-  return PROPAGATION_MS;
+  return leavingFor(PROPAGATION_MS);
 };

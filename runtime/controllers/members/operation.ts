@@ -93,9 +93,8 @@ export const moveLeader = async (stepCtx: StepContext, step: StepOf<'MoveLeader'
 
 export const removeMember = async (stepCtx: StepContext, { memberID }: StepOf<'RemoveMember'>): Promise<Outcome> => {
   const slot = stepCtx.decision.clusterState.occupied.find((one) => one.memberID === memberID);
-  const recheckMs = await divertBeforeStopping(stepCtx, slot);
-  // 'early' would write the member's status, which costs circuit-breaker budget.
-  if (recheckMs > 0) return { was: 'done', recheckMs };
+  const postponed = await divertBeforeStopping(stepCtx, slot);
+  if (postponed !== undefined) return postponed;
   return callFirstAccepting(
     verifiedClients(stepCtx, memberID),
     (client) => client.memberRemove(memberID, { signal: stepCtx.signal }),

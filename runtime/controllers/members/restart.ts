@@ -124,8 +124,8 @@ export const restartPods = async (stepCtx: StepContext, step: StepOf<'DeletePods
     await patchQuorumStatus(stepCtx, {});
   if (step.reason === 'RollingOut' || step.reason === 'Defragmenting') {
     const slot = occupied.find(({ pod }) => pod?.uid === step.pods[0]?.uid);
-    const recheckMs = await divertBeforeStopping(stepCtx, slot);
-    if (recheckMs > 0) return { was: 'early', recheckMs, why: 'the Pod is leaving the client Service' };
+    const postponed = await divertBeforeStopping(stepCtx, slot);
+    if (postponed !== undefined) return postponed;
   }
   await countRepair(stepCtx, step.repair);
   await deletePods(stepCtx, step.pods);

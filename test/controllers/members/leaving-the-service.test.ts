@@ -47,6 +47,23 @@ describe('a member leaves the client Service', () => {
   }
 
   it(
+    'without a status write, which would cost circuit-breaker budget',
+    withCluster({}, async (harness) => {
+      const writesWhileDiverted: string[] = [];
+      harness.intercept(({ what, writes }, proceed) => {
+        const isWaiting = harness.pods.some(
+          ({ metadata }) => metadata.labels?.[LABELS.role] === ROLE_DIVERTED && !metadata.deletionTimestamp,
+        );
+        if (isWaiting && writes && what.includes('/status')) writesWhileDiverted.push(what);
+        return proceed();
+      });
+      harness.edit(NEW_OPTIONS);
+      await harness.settled();
+      assert.deepEqual(writesWhileDiverted, []);
+    }),
+  );
+
+  it(
     'unless it is the only one',
     withCluster({ replicas: 1 }, async (harness) => {
       const stops = recordStops(harness);
