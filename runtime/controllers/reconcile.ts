@@ -49,6 +49,8 @@ const REPEATED_STEP_REQUEUE_MS = 1_000;
 const REJECTED_REQUEUE_MS = 5_000;
 const MANUAL_ACTION_REQUEUE_MS = 15_000;
 const MAX_BACKOFF_MS = 300_000;
+/** How long the status does not show a brief wait. */
+const BRIEF_WAIT_MS = 2_000;
 
 /** How long a rule is reported to the planner as failed after its step failed. */
 const RULE_FAILURE_TTL_MS = 60_000;
@@ -58,6 +60,8 @@ type ReconcileHistory = StatusHistory & {
   lastStep: string;
   repeats: number;
   leader: string | undefined;
+  /** The `clock.elapsed` time at which the current brief wait began. */
+  waitingSince?: number | undefined;
   /** When the step of each rule last failed. */
   readonly failedAt: Map<string, number>;
 };
@@ -123,7 +127,8 @@ const recordIdle = async (
   { ctx, decision, history, signal }: PlannedReconcile,
   delayMs: number,
 ): Promise<ReconcileResult> => {
-  const dueMs = await updateStatus(ctx, decision, history, signal);
+  const quietMs = history.waitingSince === undefined ? 0 : history.waitingSince + BRIEF_WAIT_MS - ctx.clock.elapsed();
+  const dueMs = quietMs > 0 ? quietMs : await updateStatus(ctx, decision, history, signal);
   history.lastStep = '';
   history.repeats = 0;
   return {
@@ -275,6 +280,8 @@ export const createReconciler = (
     const { step } = decision;
     trackRevisions(ctx, decision);
     trackLeader(decision, history);
+    const isBriefWait = step.do === 'Wait' && step.isBrief === true;
+    history.waitingSince = isBriefWait ? (history.waitingSince ?? ctx.clock.elapsed()) : undefined;
     const fields = { cluster: key, rule: decision.rule, step: step.do, seen: decision.sketch };
     const planned: PlannedReconcile = { ctx: tracedCtx, decision, history, signal, fields };
     const violation = findViolation(decision.clusterState, step);

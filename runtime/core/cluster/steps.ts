@@ -140,6 +140,8 @@ export type Step =
       readonly message: string;
       readonly recheckMs?: number;
       readonly details?: ConditionDetails;
+      /** The wait is usually over in a moment, so the status shows it only if it lasts. */
+      readonly isBrief?: true;
     }
   /** Reports that manual action is required, and does nothing until then. */
   | { readonly do: 'AskHuman'; readonly reason: Reason; readonly message: string; readonly details?: ConditionDetails }

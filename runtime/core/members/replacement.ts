@@ -178,7 +178,10 @@ export const scale: Rule<Listed> = {
       const unhealthy = occupied.filter((slot) => !isHealthyVoter(slot));
       if (unhealthy.length > 0) return waitForVoters('a member will be added', unhealthy);
       const free = freeSlot(s);
-      if (free === undefined) return wait('Creating', 'waiting for Crossplane to create the next EtcdMember', RETRY_MS);
+      if (free === undefined) {
+        const message = 'waiting for Crossplane to create the next EtcdMember';
+        return { do: 'Wait', reason: 'Creating', message, recheckMs: RETRY_MS, isBrief: true };
+      }
       if (awaitsPeerSwitch(s, free)) return undefined;
       const records = standInRecord(s, free);
       return (

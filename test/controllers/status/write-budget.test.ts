@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { isLateNews } from '../../../runtime/core/report/late-news.ts';
-import { createHarness, type Harness } from '../harness.ts';
+import { resources } from '../../../runtime/ports/kube.ts';
+import { CLUSTER, createHarness, type Harness } from '../harness.ts';
 
 const memory = { storage: { medium: 'Memory', size: '256Mi' } };
 
@@ -68,6 +69,23 @@ describe("the number of writes, which consume Crossplane's circuit-breaker budge
       Math.max(grown.tokens, shrunk.tokens) <= 34,
       'ten changes in five minutes may use 40 tokens each: the bucket holds 100 and refills at one per second',
     );
+    harness.close();
+  });
+
+  test('does not include the moment until Crossplane has created a new EtcdMember', async () => {
+    const harness = createHarness();
+    harness.apply({ replicas: 3 });
+    await harness.settled();
+    const before = count(harness, /etcdquorums\/status/);
+    // Crossplane applies the EtcdQuorum before the EtcdMembers.
+    harness.crossplane.stop();
+    harness.change(resources.etcdquorums, CLUSTER, ({ spec }) => {
+      spec.replicas = 5;
+    });
+    await harness.advance(1_000);
+    assert.equal(count(harness, /etcdquorums\/status/), before);
+    await harness.advance(2_000);
+    assert.equal(harness.quorum?.status?.phase, 'Growing', 'a longer wait is reported');
     harness.close();
   });
 
