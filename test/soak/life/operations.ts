@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
-import { API_VERSION, generatedRootSecretName, LABELS } from '../../../api/names.ts';
+import { ANNOTATIONS, API_VERSION, generatedRootSecretName, LABELS } from '../../../api/names.ts';
 import type { KubeObject, Resource } from '../../../runtime/ports/kube.ts';
 import { archiverPod, waitUntilArchived } from '../../e2e/archive.ts';
 import { getCluster, membersOf, podsOf, volumesOf } from '../../e2e/etcd-cluster.ts';
@@ -219,7 +219,9 @@ export const OPERATIONS: Readonly<Record<Feature, (life: Life) => Promise<Work>>
     await edit(life, { options: { ...life.git.cluster.spec.options, snapshotCount: 12_345 } });
     return {
       result: async () => {
-        const outdated = (await podsOf(life.ns, 'demo')).filter(({ spec }) => !JSON.stringify(spec).includes('12345'));
+        const outdated = (await podsOf(life.ns, 'demo')).filter(
+          ({ metadata }) => !metadata.annotations?.[ANNOTATIONS.config]?.includes('snapshot-count: 12345'),
+        );
         return completedIf(outdated.length === 0, `${outdated.length} Pods lack the option`);
       },
     };
