@@ -161,6 +161,9 @@ const KINDS = [
   'etcdquorums,etcdmembers,etcdcertificatesets,etcdsnapshotschedules,etcddefragpolicies',
 ].join();
 
+/** A finished Job stays with its EtcdSnapshot or EtcdRestore until it expires. */
+const JOB_OF_REQUEST = /^(job\.batch|pod)\/(request-|demo-\d+-(snap|test)\b)/;
+
 /** Deletes the cluster for good, as docs/guides/deletion.md says. Requests such as EtcdSnapshots stay, and so do the stores. */
 export const assertLeavesNothing = async (life: Life): Promise<void> => {
   await remove(life, 'etcdusers,etcdclusters', '--all');
@@ -170,8 +173,7 @@ export const assertLeavesNothing = async (life: Life): Promise<void> => {
       await remove(life, 'pvc', '-l', `${LABELS.retained}=demo`, '--wait=false');
       const left = (await life.ns.kubectl(['get', KINDS, '-o', 'name'])).trim().split('\n');
       const own = ['secret/keys', 'secret/s3', 'configmap/kube-root-ca.crt'];
-      // The Job of a request belongs to that request.
-      const unexpected = left.filter((name) => !own.includes(name) && !/^(job\.batch|pod)\/request-/.test(name));
+      const unexpected = left.filter((name) => !own.includes(name) && !JOB_OF_REQUEST.test(name));
       if (unexpected.length > 0) notYet(unexpected.join(' '));
     },
     { deadlineMs: 180_000, everyMs: 5_000 },
