@@ -119,7 +119,7 @@ export const fixImage: ActionBuilder = ({ cluster, formerVersion }, kubectl) => 
 
 /** Exported so that the web UI, which refreshes automatically, can omit this action. */
 export const WATCH_PURPOSE =
-  'wait: this should resolve automatically. If nothing changes within five minutes, run explain again';
+  'wait: this should resolve automatically. Run explain again if nothing changes within five minutes. To follow it';
 
 export const watch: ActionBuilder = ({ cluster, member, serving, state }, kubectl) =>
   // Waiting does not help if the cluster needs the user, or if a member has failed and there is no quorum to replace
@@ -127,6 +127,17 @@ export const watch: ActionBuilder = ({ cluster, member, serving, state }, kubect
   (member !== undefined && serving === false) || state === 'NeedsAction'
     ? []
     : [{ purpose: WATCH_PURPOSE, command: kubectl(`etcd status ${cluster} --watch`) }];
+
+const PLACEMENT_FIELDS = 'resources, affinity, tolerations or nodeSelector';
+
+export const makeSchedulable: ActionBuilder = (subject, kubectl) =>
+  // The operator has found the problem before it stopped a member, so there is no pending Pod to look at.
+  subject.member === undefined && subject.serving === true && subject.state === 'NeedsAction'
+    ? editField(PLACEMENT_FIELDS, 'undo or correct the change of')(subject, kubectl)
+    : [
+        ...describePod(subject, kubectl),
+        ...editField(PLACEMENT_FIELDS, 'free up capacity on a node, or change')(subject, kubectl),
+      ];
 
 /** Describes the Pod of the member if it is known, otherwise all Pods of the cluster. */
 export const describePod: ActionBuilder = ({ cluster, pod }, kubectl) => [

@@ -132,6 +132,17 @@ describe('explain', () => {
     harness.close();
   });
 
+  it('suggests undoing a change that no Pod was stopped for', async () => {
+    const harness = await bootstrapped();
+    harness.edit({ nodeSelector: { disk: 'ssd' } });
+    await harness.advance(20_000);
+    const found = await explain(harness);
+    assert.equal(found.waitsFor?.reason, 'Unschedulable');
+    assert.deepEqual(commands(found), ['kubectl edit etcdcluster demo -n team-a']);
+    assert.match(found.actions[0]?.purpose ?? '', /^undo/);
+    harness.close();
+  });
+
   it('points to the volumes and the way back if they do not grow, and says what the duration refers to', async () => {
     const harness = await bootstrapped();
     harness.change(resources.persistentvolumeclaims, harness.podOf(0).metadata.name, ({ status }) =>

@@ -26,6 +26,7 @@ import {
   listNodes,
   listSnapshots,
   listStorageClasses,
+  makeSchedulable,
   moveMember,
   retryMember,
   showEtcdLogs,
@@ -288,10 +289,7 @@ const GROUPS = [
   // Kubernetes
   {
     reasons: ['Unschedulable'],
-    suggest: combine(
-      describePod,
-      editField('resources, affinity, tolerations or nodeSelector', 'free up capacity on a node, or change'),
-    ),
+    suggest: makeSchedulable,
     page: `${PODS}#the-pod-cannot-be-scheduled`,
   },
   { reasons: ['VolumeNotProvisioned'], suggest: combine(describeVolumes, describePod, listStorageClasses) },

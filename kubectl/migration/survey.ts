@@ -73,7 +73,7 @@ const resume = async (scope: Scope, request: Request, secret: Live<'secret'>): P
   const steps = ['Replace any adopted members that remain.', ...cleanUpSteps(o.migration.plan)];
   return {
     migration: o.migration,
-    report: { ...about, stage: 'Planned', says: [says], ...(isEnding && { steps, says: [] }) },
+    report: { ...about, stage: 'Planned', says: [says], ...(isEnding && { steps, says: [], warnings: [] }) },
   };
 };
 

@@ -32,7 +32,10 @@ export const clusterText = (page: Page, report: ClusterReport, toYaml: (object: 
     seconds === undefined
       ? []
       : [`${seconds} s${snapshotSeconds ? `, of which ${snapshotSeconds} s for the snapshot` : ''}`];
+  const isInGit = stage === 'Done' && git !== undefined;
   return [
+    // The manifests fill several screens, so they come before the result.
+    ...(isInGit ? [...manifests, ''] : []),
     colourize(page, 'bold', `${namespace}/${name}${from}${to}`),
     ...labelled(page, stage, says, stage === 'Refused' || stage === 'Failed' ? 'bad' : undefined),
     ...labelled(page, 'Time', time),
@@ -47,14 +50,11 @@ export const clusterText = (page: Page, report: ClusterReport, toYaml: (object: 
           ...manifests.slice(0, 1),
         ]
       : []),
-    ...(stage === 'Done' && git !== undefined
-      ? [
-          ...labelled(page, 'Git', [
-            ...(git.remove.length === 0 ? [] : [`Remove ${git.remove.join(', ')}.`]),
-            'Commit these manifests:',
-          ]),
-          ...manifests,
-        ]
+    ...(isInGit
+      ? labelled(page, 'Git', [
+          'Commit the manifests above.',
+          ...(git.remove.length === 0 ? [] : [`Remove from Git, not from the cluster: ${git.remove.join(', ')}.`]),
+        ])
       : []),
     ...(stage === 'Undone' ? labelled(page, 'Git', ['Revert what you committed for the migration.']) : []),
     '',

@@ -153,7 +153,7 @@ const waysBeforeBootstrap = (backups: StoredBackups, points: readonly Point[], c
   const newest = 'history' in automatic ? automatic.history.clusterID : undefined;
   const isUndecided = planned.from === 'undecided';
   return {
-    start: `With this spec and no retained volumes, ${start}.`,
+    start: `With this spec and no retained volumes, the operator would decide: ${start}.`,
     actions: [],
     edits: [
       ...(newest === undefined || 'history' in planned

@@ -3,6 +3,7 @@
  * operator's own planner chooses each step, and every step succeeds immediately.
  */
 
+import type { Service } from 'kubernetes-types/core/v1.js';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
@@ -37,6 +38,12 @@ import {
 } from './cluster-copy.ts';
 import { causeOf, describeStep, diffObjects, finalizeSteps, isMember, type Objects, otherObjects } from './describe.ts';
 
+/** The API server gives a Service its address, and the functions render some objects only once they know it. */
+const withAddress = (object: object): object => {
+  const { kind, spec } = object as Service;
+  return kind === 'Service' ? { ...object, spec: { clusterIP: '192.0.2.1', ...spec } } : object;
+};
+
 /** The composed objects that the functions observe. `others` are those that the planner does not use. */
 const composedObjects = ({ quorum, members, cluster, namespace }: Observed, others: Objects): Objects => {
   const head = (kind: string, name: string) => ({
@@ -45,7 +52,7 @@ const composedObjects = ({ quorum, members, cluster, namespace }: Observed, othe
     metadata: { name, namespace, generation: 1 },
   });
   return {
-    ...others,
+    ...Object.fromEntries(Object.entries(others).map(([key, object]) => [key, withAddress(object)])),
     ...(quorum === undefined
       ? {}
       : { [QUORUM_KEY]: { ...head('EtcdQuorum', cluster), spec: quorum.spec, status: quorum.status } }),
@@ -213,7 +220,8 @@ export const simulate = (
           { ...copy, quorum: { ...copy.quorum, status } },
           { kind: operation.kind as 'AddMember', target: operation.target ?? '' },
         );
-  const before = rendered(current, composedObjects(copy, {}));
+  const initial = rendered(current, composedObjects(copy, {}));
+  const before = rendered(current, composedObjects(copy, otherObjects(initial.objects)));
   assertSameRendering(live, before.objects);
   const first = rendered(desired, composedObjects(copy, otherObjects(before.objects)));
   const [problem] = first.problems;
@@ -228,12 +236,17 @@ export const simulate = (
   // The copy has no archiver, so the planner never closes the archive in the simulation.
   const closes = continuous !== undefined && suspend !== true && run.steps.some((step) => step.do === 'StopMember');
   const changes = (key: string) => archiveRemarks(scheduleSpec(before.objects, key), scheduleSpec(first.objects, key));
+  const objects = diffObjects(before.objects, first.objects);
+  const dropsOldNames = objects.some(({ change, kind }) => change === 'Deleted' && kind === 'EndpointSlice');
   const remarks = [
+    ...(dropsOldNames
+      ? [`clients can no longer use the old Pods' DNS names, or that of Service ${current.spec.takeover?.service}`]
+      : []),
     ...changes(SCHEDULE_KEY),
     ...changes(SECOND_SCHEDULE_KEY).map((remark) => `in the second store, ${remark}`),
     ...(closes ? [stopRemark(live.quorum.status?.version)] : []),
   ];
-  return { ...omitUndefined({ refusal }), ...run, remarks, objects: diffObjects(before.objects, first.objects) };
+  return { ...omitUndefined({ refusal }), ...run, remarks, objects };
 };
 
 /** A rendered schedule includes what policies add to spec.backup. */

@@ -72,7 +72,7 @@ const suggestRestore = (
           },
         ]),
     {
-      purpose: `to undo a revision and all later writes to any key, restore the revision before it. For ${example.revision}`,
+      purpose: `only to roll back the whole cluster, which discards revision ${example.revision} and every later write to any key`,
       command: kubectl(restoreAtCommand(name, String(before(example)), earlier)),
     },
   ];

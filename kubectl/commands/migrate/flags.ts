@@ -30,7 +30,7 @@ export const OPTIONS: NonNullable<Command['options']> = Object.entries({
   '--backup-s3-bucket <name>': 'S3 bucket',
   '--backup-s3-key <prefix>': 'Key prefix in the bucket',
   '--backup-s3-region <region>': 'S3 region',
-  '--backup-s3-force-path-style': 'Use path-style S3 URLs',
+  '--backup-s3-force-path-style': 'Use path-style S3 URLs, which is the default',
   '--backup-s3-credentials-secret <name>': "Secret with S3 credentials, in each cluster's namespace",
   '--backup-pvc-claim <name>': "PersistentVolumeClaim for snapshots, in each cluster's namespace",
   '--backup-pvc-subpath <path>': 'Directory on that volume',

@@ -49,8 +49,11 @@ const headline = ({ name, outcome, steps, makes, resumes, refusal }: ClusterFore
       ? `This edit of ${name} is rejected. No members change.`
       : `Part of this edit of ${name} is rejected. The operator applies the rest.`;
   }
-  if (outcome === 'Stops' && steps.length === 0)
-    return `The operator would put this edit of ${name} on hold. No members change.`;
+  if (outcome === 'Stops') {
+    return steps.length === 0
+      ? `The operator would put this edit of ${name} on hold. No members change.`
+      : `The operator would start this edit of ${name}, but could not finish it.`;
+  }
   if (steps.some((step) => step.do === 'StopMember')) {
     return `This edit pauses ${name}: all members stop, and clients are not served.`;
   }

@@ -26,7 +26,7 @@ test('lists a running snapshot as a problem only after a failed attempt', () => 
   assert.equal(problem({ retrying: true })?.message, 'HTTP 500');
 });
 
-test('suggests no further snapshot or restore test while one is blocked', () => {
+test('suggests no further snapshot or restore test while one is blocked or running', () => {
   const text = (item: Partial<SnapshotInfo>): string => {
     const items = [{ name: 'nightly', cluster: 'demo', encrypted: false, ...item }];
     const list = { cluster: 'demo', at: '2026-11-30T12:00:00Z', items } as unknown as SnapshotList;
@@ -37,4 +37,5 @@ test('suggests no further snapshot or restore test while one is blocked', () => 
   assert.doesNotMatch(text({ phase: 'Started', problem }), /snapshot take/);
   assert.match(text({ phase: 'Complete' }), /snapshot prove/);
   assert.doesNotMatch(text({ phase: 'Complete', problem }), /snapshot prove/);
+  assert.match(text({ phase: 'Complete', proving: true }), / running$/);
 });

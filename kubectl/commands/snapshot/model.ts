@@ -38,6 +38,8 @@ export type SnapshotInfo = {
     readonly time: string;
     readonly archive?: EtcdSnapshotProofArchive;
   };
+  /** Set while a requested restore test of the complete snapshot has no result. */
+  readonly proving?: true;
   /** Why it is incomplete or cannot be trusted. */
   readonly problem?: Cause;
   /** Set if the store was read and lacks its data. */
@@ -106,6 +108,7 @@ export const snapshotInfo = (snapshot: EtcdSnapshot): SnapshotInfo => {
         proof === undefined
           ? undefined
           : { result: proof.result, time: proof.time, ...omitUndefined({ archive: proof.archive }) },
+      proving: phase === 'Complete' && pendingProofRequest(snapshot) !== undefined ? true : undefined,
       problem: snapshotProblem(snapshot),
     }),
   };

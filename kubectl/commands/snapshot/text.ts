@@ -13,8 +13,8 @@ import {
   type SnapshotList,
 } from './model.ts';
 
-export const formatProof = ({ proof }: SnapshotInfo, now: number): string => {
-  if (proof === undefined) return 'none';
+export const formatProof = ({ proof, proving, problem }: SnapshotInfo, now: number): string => {
+  if (proof === undefined) return proving === true && problem === undefined ? 'running' : 'none';
   const labels = { Passed: 'passed', Failed: 'failed', Blocked: 'inconclusive' } as const;
   const archive = proof.archive === undefined ? '' : `, archive ${ARCHIVE_RESULTS[proof.archive.result]}`;
   return `${labels[proof.result]} ${ago(now, proof.time) ?? '-'}${archive}`;
@@ -84,7 +84,7 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
     (list.retention ?? []).flatMap(retentionLines).flatMap((line) => labelled(page, '', [line], 'warn')),
     good === undefined
       ? [`None of these snapshots is usable.${isTaking ? '' : ` ${take}`}`]
-      : good.proof === undefined && good.problem === undefined
+      : good.proof === undefined && good.proving === undefined && good.problem === undefined
         ? [`To check that the newest one can be restored: ${kubectl(`etcd snapshot prove ${good.name}`)}`]
         : [],
     ...stored,

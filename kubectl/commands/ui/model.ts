@@ -97,7 +97,7 @@ const suggestBackupActions = (
   const usable = snapshots.items.find(isUsable);
   if (usable === undefined)
     return [{ purpose: 'take a snapshot now', command: kubectl(takeCommand(name, ifKnown(etcdCluster))) }];
-  return usable.proof === undefined
+  return usable.proof === undefined && usable.proving === undefined
     ? [{ purpose: 'run a restore test on the latest snapshot', command: kubectl(`etcd snapshot prove ${usable.name}`) }]
     : [];
 };

@@ -96,7 +96,7 @@ export const placementConflict = (pod: PodSpec, { nodes, isZonal, hasEmptyArea }
   const resource = exceededResource(pod, first);
   if (resource !== undefined) {
     const total = first.status?.allocatable?.[resource];
-    return `${location}, whose allocatable ${resource} of ${total} is less than the resources of the Pod request`;
+    return `${location}, whose allocatable ${resource} of ${total} is less than the Pod's ${resource} request`;
   }
   const taint = excludingTaint(pod, first);
   return taint === undefined ? undefined : `${location}, whose taint ${taint.key} the Pod does not tolerate`;

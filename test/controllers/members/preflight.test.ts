@@ -337,7 +337,7 @@ describe('kubectl etcd plan', () => {
     runAs(
       harness,
       plan,
-      { name: CLUSTER, rest: [edit] },
+      { name: CLUSTER, rest: edit.split(' ') },
       {
         withInput: (args) => {
           const patch = JSON.parse(/ -p (\{.*\}) --dry-run/.exec(args)?.[1] ?? '');
@@ -377,6 +377,15 @@ describe('kubectl etcd plan', () => {
       }
       assert.equal((await runPlan(harness, 'resources.limits.memory=1Gi')).code, 0);
       assert.equal(harness.store.version, version);
+    }),
+  );
+
+  it(
+    'does not call an edit harmless if it would stop halfway',
+    withCluster({}, async (harness) => {
+      const { code, output } = await runPlan(harness, 'replicas=4 nodeSelector.disk=ssd');
+      assert.equal(code, 4, output);
+      assert.match(output, /^The operator would start this edit of demo, but could not finish it/);
     }),
   );
 

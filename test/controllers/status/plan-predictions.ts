@@ -60,6 +60,16 @@ const randomEdit = (random: () => number, spec: EtcdClusterSpec, growTo: string)
   return random() < 0.15 && spec.storage?.medium !== 'Memory' ? { ...edit, storage: { size: growTo } } : edit;
 };
 
+/** What `kubectl etcd plan` simulates for this merge patch of the spec. */
+export const predict = (harness: Harness, edit: Record<string, unknown>): ReturnType<typeof simulate> => {
+  const { etcdCluster, quorum, members, pods } = harness;
+  assert.ok(etcdCluster !== undefined && quorum !== undefined);
+  const { spec, metadata } = etcdCluster;
+  const live = { name: CLUSTER, namespace: NAMESPACE, now: harness.clock.now(), quorum, members, pods };
+  const edited = applyMergePatch(spec, edit) as unknown as EtcdClusterSpec;
+  return simulate({ ...live, claimUID: metadata.uid }, installed, { spec }, { spec: edited }, hashes);
+};
+
 /** Records member events from now on, such as `stop demo-1`. */
 const watchMembers = (harness: Harness): string[] => {
   const events: string[] = [];
@@ -122,22 +132,12 @@ export const checkRandomEdits = async (storageKind: StorageKind, seed: number, e
   const done: string[] = [];
   try {
     for (let at = 0; at < edits; at += 1) {
-      const { etcdCluster, quorum } = harness;
-      assert.ok(etcdCluster !== undefined && quorum !== undefined);
+      const { etcdCluster } = harness;
+      assert.ok(etcdCluster !== undefined);
       const edit = randomEdit(random, etcdCluster.spec, `${at + 2}Gi`);
       // The API server rejects pausing an in-memory cluster.
       if (storageKind === 'in memory' && edit.replicas === 0) edit.replicas = 3;
-      const editedSpec = applyMergePatch(etcdCluster.spec, edit) as unknown as EtcdClusterSpec;
-      const live = {
-        name: CLUSTER,
-        namespace: NAMESPACE,
-        now: harness.clock.now(),
-        claimUID: etcdCluster.metadata.uid,
-        quorum,
-        members: harness.members,
-        pods: harness.pods,
-      };
-      const predicted = simulate(live, installed, { spec: etcdCluster.spec }, { spec: editedSpec }, hashes);
+      const predicted = predict(harness, edit);
       const events = watchMembers(harness);
       const what = `seed ${seed}, edit ${at + 1}: ${JSON.stringify(edit)}`;
       harness.edit(edit);

@@ -5,6 +5,7 @@ import { LABELS } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { runScenario } from '../crashes.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
+import { predict } from '../status/plan-predictions.ts';
 import { requestDefrag } from '../storage/defrag-scenarios.ts';
 import { assertReplaced, OLD_PODS, untilReplaced } from './adoption-scenarios.ts';
 import { adopt, breakOldPod, createStatefulSet, putOldPod, routedPods, TAKEOVER, urlOf } from './old-stateful-set.ts';
@@ -117,6 +118,16 @@ describe('members that are adopted in place', () => {
     harness.remove(resources.etcdquorums, CLUSTER);
     await harness.settled();
     assert.equal(redirected()?.length, 3);
+  });
+
+  test('lose their DNS names with spec.takeover, as kubectl etcd plan warns', async (harness) => {
+    harness.edit({ takeover: { mode: 'Join' } });
+    await untilReplaced(harness);
+    await harness.settled();
+    assert.deepEqual(predict(harness, { replicas: 3 }).objects, []);
+    const { objects, remarks } = predict(harness, { takeover: null });
+    assert.deepEqual(objects, [{ change: 'Deleted', kind: 'EndpointSlice', name: 'demo-old-names' }]);
+    assert.match(remarks.join(), /clients can no longer use .* Service mydb/);
   });
 
   test('get clients again when the StatefulSet recreates a Pod without the labels', async (harness) => {
