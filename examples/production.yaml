@@ -20,6 +20,7 @@ spec:
     proof: {every: 1}
     destination:
       s3: {endpoint: https://s3.example.org, bucket: etcd, credentialsSecretRef: {name: prod-s3}}
+      # encryption: {keySecretRef: {name: backup-keys}} # first create the key, as in docs/guides/backup.md
 ---
 apiVersion: v1
 kind: Secret
