@@ -402,7 +402,7 @@ export const REASONS = {
   ProofFailed:
     'A snapshot failed the last restore test; the message gives its name and the cause. The operator tests the next snapshot automatically. To test a different one: kubectl annotate etcdsnapshot NAME etcd-operator.cozystack.io/prove=now',
   ProofBlocked:
-    'The restore test cannot start or was inconclusive. Fix the cause in the message; for a LimitRange or ResourceQuota, set helperPods.resources. After an inconclusive test, annotate the EtcdSnapshot again or wait for the next snapshot.',
+    'The restore test cannot start or was inconclusive. Fix the cause in the message; for a LimitRange or ResourceQuota, set helperPods.resources. A schedule repeats an inconclusive test by itself; to repeat it now, annotate the EtcdSnapshot again.',
   ArchivePending: 'The archiver is starting or is storing its first base snapshot. No action is needed.',
   ArchiveLagging:
     'Recent writes have not been archived, because the archiver is not running or cannot reach etcd or the store. Fix the cause in the message; the archiver then continues automatically.',

@@ -62,7 +62,7 @@ const observeSchedule = (
     uid: one.metadata.uid,
     createdAt: milliseconds(one.metadata.creationTimestamp, now),
     deleting: one.metadata.deletionTimestamp !== undefined,
-    proofRequested: proofRequest(one) !== undefined,
+    proofRequest: proofRequest(one),
     outdated: !equalJson(one.spec.destination, spec.destination),
     keySecret: keySecretOf(one.spec.destination),
     status: one.status ?? {},
@@ -197,6 +197,11 @@ const reconcileSnapshots = async (
         await ctx.kube.delete({ resource: snapshotKind, namespace, name: one.name }, { uid: one.uid, signal });
       }
       return 1_000;
+    }
+    if (step.do === 'Retest') {
+      const patch = { metadata: { uid: step.uid, annotations: { [ANNOTATIONS.prove]: step.request } } };
+      const snapshot = { resource: snapshotKind, namespace, name: step.name };
+      ctx.caches.snapshots.observe(await ctx.kube.mergePatch(snapshot, patch, { signal, fieldManager: FIELD_MANAGER }));
     }
     if (status !== undefined)
       await updateScheduleStatus(ctx, schedule, withStored(status, snapshotsOf(ctx, schedule)), signal);

@@ -29,7 +29,6 @@ const snapshot = (name: string, phase: EtcdSnapshotStatus['phase'], created: str
   uid: `uid-${name}`,
   createdAt: at(created),
   deleting: false,
-  proofRequested: false,
   status: {
     ...omitUndefined({ phase }),
     ...(phase === 'Complete' ? { completionTime: `2026-11-30T${created}.000Z`, revision: '7' } : {}),
@@ -242,7 +241,7 @@ describe("a schedule's restore tests", () => {
   const every = (n: number) => ({ ...observed().spec, proof: { every: n } });
   const withProof = (one: ScheduledSnapshot, proof?: Partial<Proof>): ScheduledSnapshot => ({
     ...one,
-    proofRequested: true,
+    proofRequest: proof?.request ?? 'schedule',
     status: {
       ...one.status,
       ...(proof === undefined
@@ -288,7 +287,7 @@ describe("a schedule's restore tests", () => {
       const created: ScheduledSnapshot = {
         ...good(step.name, '12:00:00'),
         createdAt: now + 1_000,
-        proofRequested: step.prove,
+        proofRequest: step.prove ? 'schedule' : undefined,
       };
       status = planSchedule(observed({ ...common, status, snapshots: [...snapshots, created] })).status ?? {};
       const time = new Date(now + 60_000).toISOString();
@@ -342,6 +341,33 @@ describe("a schedule's restore tests", () => {
     });
     assert.deepEqual([healed.health?.status, healed.health?.reason], ['True', 'BackupFresh']);
     assert.equal(healed.status?.lastProvenTime, '2026-11-30T12:05:00.000Z');
+  });
+
+  test('that were inconclusive are repeated on the newest snapshot, with a growing delay', () => {
+    const time = '2026-11-30T12:10:00.000Z';
+    const blocked = (name: string, request: string, created = '12:00:00') =>
+      withProof(good(name, created), { result: 'Blocked', reason: 'StoreUnreachable', request, time });
+    const stepAt = (now: string, snapshots: ScheduledSnapshot[], spec = every(1)) =>
+      planSchedule(observed({ now: at(now), spec, status: upToDate, snapshots })).step;
+    const retest = (request: string) => ({ do: 'Retest', name: 'a', uid: 'uid-a', request });
+
+    assert.deepEqual(stepAt('12:10:30', [blocked('a', 'schedule')]), { do: 'Wait', recheckMs: 30_000 });
+    assert.deepEqual(stepAt('12:11:00', [blocked('a', 'schedule')]), retest('retry-1'));
+    assert.deepEqual(stepAt('12:11:00', [blocked('a', 'retry-2')]), { do: 'Wait', recheckMs: 8 * 60_000 });
+    assert.deepEqual(stepAt('12:19:00', [blocked('a', 'retry-2')]), retest('retry-3'));
+    assert.deepEqual(
+      stepAt('12:11:00', [blocked('old', 'mine', '11:00:00'), good('a', '12:00:00')]),
+      retest('retry-1'),
+    );
+
+    const running = { ...snapshot('b', 'Started', '12:10:30'), proofRequest: 'schedule' };
+    for (const snapshots of [
+      [{ ...blocked('a', 'schedule'), proofRequest: 'retry-1' }],
+      [blocked('a', 'schedule'), running],
+      [withProof(good('a', '12:00:00'), { result: 'Failed', time })],
+    ])
+      assert.equal(stepAt('12:30:00', snapshots).do, 'Wait');
+    assert.equal(stepAt('12:30:00', [blocked('a', 'schedule')], { ...every(1), suspend: true }).do, 'Wait');
   });
 
   test('that were blocked are reported after more severe problems', () => {

@@ -22,14 +22,15 @@ import type { Times } from '../cluster/times.ts';
 import { archiveNeeds, isMissing, type KeyNeed, type KeySecret, keysCondition, missingKeyIDs } from './missing-keys.ts';
 import { blockedCause } from './observed-job.ts';
 import type { RetentionRules } from './retention.ts';
+import { nextRetest, RETRY_MINUTES, retryDelayMs } from './retries.ts';
 
 export type ScheduledSnapshot = {
   readonly name: string;
   readonly uid: string;
   readonly createdAt: Instant;
   readonly deleting: boolean;
-  /** Whether it has the annotation that requests a restore test. */
-  readonly proofRequested: boolean;
+  /** The value of the annotation that requests a restore test. */
+  readonly proofRequest?: string | undefined;
   /** Whether the schedule's destination has changed since it was created. */
   readonly outdated?: boolean;
   readonly keySecret?: KeySecret | undefined;
@@ -80,6 +81,8 @@ export type ScheduleStep =
   | { readonly do: 'Wait'; readonly recheckMs: number | undefined }
   /** Creates an EtcdSnapshot. Its name is derived from the scheduled time, so that creation is idempotent. */
   | { readonly do: 'Begin'; readonly name: string; readonly due: Instant; readonly prove: boolean }
+  /** Requests another restore test of an EtcdSnapshot. */
+  | { readonly do: 'Retest'; readonly name: string; readonly uid: string; readonly request: string }
   /** Deletes EtcdSnapshots whose stored data is gone, replaced ones, and all but the last few failed ones. */
   | { readonly do: 'Forget'; readonly snapshots: readonly { readonly name: string; readonly uid: string }[] };
 
@@ -89,8 +92,6 @@ export type ScheduleDecision = {
 };
 
 const STARTING_DEADLINE_SECONDS = 3_600;
-/** The delay before a retry, by the number of consecutive failures. A cloud role can take half an hour to apply. */
-const RETRY_MINUTES = [1, 3, 9, 27, 60] as const;
 /** How many failed EtcdSnapshots are kept, for inspection and to count the failures. */
 const FAILURES_KEPT = RETRY_MINUTES.length;
 const BUSY_MS = 10_000;
@@ -178,8 +179,7 @@ const retryTime = ({ name, snapshots }: ScheduleObserved): Instant | undefined =
   if (last?.status.phase !== 'Failed') return undefined;
   // Failures at another destination say nothing about the current one.
   const streakEnd = ended.findIndex((one) => one.status.phase !== 'Failed' || one.outdated === true);
-  const failures = Math.min(streakEnd === -1 ? ended.length : streakEnd, RETRY_MINUTES.length);
-  const due = Math.max(takenAt(last), last.createdAt) + (RETRY_MINUTES[failures - 1] ?? RETRY_MINUTES[0]) * 60_000;
+  const due = Math.max(takenAt(last), last.createdAt) + retryDelayMs(streakEnd === -1 ? ended.length : streakEnd);
   // The retry itself stays due until the status records it.
   return snapshots.some((one) => isRunning(one) && one.name !== scheduledName(name, due)) ? undefined : due;
 };
@@ -238,7 +238,7 @@ const lastProofOf = ({ status, snapshots }: ScheduleObserved): LastProof | undef
 const shouldRequestProof = (observed: ScheduleObserved): boolean => {
   const every = observed.spec.proof?.every;
   if (every === undefined) return false;
-  const requested = observed.snapshots.filter((one) => one.proofRequested).toSorted(laterFirst);
+  const requested = observed.snapshots.filter((one) => one.proofRequest !== undefined).toSorted(laterFirst);
   const last = lastProofOf(observed);
   // Keep requesting tests until one passes, because a blocked test shows nothing, and after a failed one the user needs
   // a known-good snapshot.
@@ -249,6 +249,21 @@ const shouldRequestProof = (observed: ScheduleObserved): boolean => {
   if (every === 1) return true;
   if (last === undefined) return requested.length === 0;
   return ((observed.status.snapshotsSinceProof ?? 0) + 1) % every === 0;
+};
+
+const newestComplete = ({ snapshots }: ScheduleObserved): ScheduledSnapshot | undefined =>
+  snapshots.filter(({ status }) => status.phase === 'Complete').toSorted((a, b) => takenAt(b) - takenAt(a))[0];
+
+/** A test that is already requested, or that a running snapshot will get, makes a retest unnecessary. */
+const plannedRetest = (observed: ScheduleObserved): { due: Instant; step: ScheduleStep } | undefined => {
+  const newest = newestComplete(observed);
+  if (newest === undefined || newest.deleting || newest.outdated === true) return undefined;
+  const isAwaited = ({ proofRequest, status }: ScheduledSnapshot): boolean =>
+    proofRequest !== undefined && proofRequest !== status.proof?.request;
+  if ([newest, ...observed.snapshots.filter(isRunning)].some(isAwaited)) return undefined;
+  const retest = nextRetest(lastProofOf(observed), newest);
+  const { name, uid } = newest;
+  return retest && { due: retest.due, step: { do: 'Retest', name, uid, request: retest.request } };
 };
 
 const findOtherHistory = (
@@ -412,9 +427,7 @@ const countSinceProof = (
 };
 
 const buildStatus = (observed: ScheduleObserved, begun: Instant | undefined, name: string | undefined) => {
-  const [newest] = observed.snapshots
-    .filter(({ status }) => status.phase === 'Complete')
-    .toSorted((a, b) => takenAt(b) - takenAt(a));
+  const newest = newestComplete(observed);
   const activity = activeCondition(observed);
   const health = healthCondition(observed, newest);
   const values: Record<ConditionType<'EtcdSnapshotSchedule'>, ConditionValue> = {
@@ -469,10 +482,12 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
     'invalid' in times || times.next === undefined
       ? undefined
       : Math.min(MAX_REQUEUE_MS, Math.max(100, times.next - now));
+  const retest = plannedRetest(observed);
   // No watch event marks the end of a grace period or a backoff.
   const delays = [
     observed.createdAt + FIRST_SNAPSHOT_GRACE_MS,
     retryTime(observed) ?? now,
+    retest?.due ?? now,
     ...snapshots.map(unhealthyAt),
   ]
     .map((at) => at - now)
@@ -486,7 +501,7 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
     return idle;
 
   const due = dueNow(observed);
-  if (due === undefined) return idle;
+  if (due === undefined) return retest !== undefined && retest.due <= now ? { ...idle, step: retest.step } : idle;
   const name = scheduledName(observed.name, due);
   // An earlier reconcile created this snapshot but failed to record it.
   if ([...snapshots, ...copies].some((one) => one.name === name))

@@ -132,6 +132,23 @@ describe('restore tests', () => {
     assert.equal(backupHealth(harness), 'BackupFresh');
   });
 
+  test('are repeated after an outage of the store, without another snapshot', async () => {
+    const harness = createBackupHarness('2026-11-30T08:10:00Z');
+    const { outcome } = harness;
+    const good = outcome.proof;
+    outcome.proof = { done: false, reason: 'Unavailable', message: '503' };
+    harness.apply({ proof: { every: 1 } });
+    await harness.advance(3 * MINUTE);
+    assert.equal(backupHealth(harness), 'ProofBlocked');
+    outcome.proof = good;
+    await harness.advance(10 * MINUTE);
+    assert.equal(backupHealth(harness), 'BackupFresh');
+    assert.deepEqual(
+      harness.snapshots.map(({ status }) => status?.proof?.request),
+      ['retry-2'],
+    );
+  });
+
   test('mark backups unhealthy on failure, and then run for every snapshot until one passes', async () => {
     const harness = createBackupHarness('2026-11-30T08:10:00Z');
     harness.apply({ proof: { every: 10 } });

@@ -80,7 +80,8 @@ export const OPERATIONS: Readonly<Record<Feature, (life: Life) => Promise<Work>>
         const found = await ns.get(allKinds.etcdsnapshots, name);
         if (found === undefined || found.metadata.uid !== uid) return 'lost';
         const { request, result } = found.status?.proof ?? {};
-        if (request !== 'life') notYet(`the restore test of ${name} is running`);
+        // The schedule repeats an inconclusive test with a request of its own.
+        if (request !== 'life' && !request?.startsWith('retry-')) notYet(`the restore test of ${name} is running`);
         assert.notEqual(result, 'Failed', `the restore test calls ${name} bad`);
         return result === 'Passed' ? 'completed' : 'failed';
       },
