@@ -29,6 +29,29 @@ const withFailedRestore = (reason: string): FakeApi => {
 };
 
 describe('advice about backups', () => {
+  it('does not let failed restores hide the way out of a quorum loss, and ignores copies of old ones', async () => {
+    const api = starting('QuorumLost', {});
+    const lost = ['Available', 'Ready'].map((type) => condition(type, 'False', 'VolumeCopied'));
+    const status = { phase: 'QuorumLost', conditions: [...lost, condition('Stalled', 'True', 'VolumeCopied')] };
+    api.store.put(resources.etcdquorums, json({ metadata, spec: {}, status }));
+    for (const [name, reason] of ['a', 'b', 'c', 'd', 'e', 'copy'].map((one) => [
+      one,
+      one === 'copy' ? 'Recreated' : 'RestoreFailed',
+    ])) {
+      const ended = {
+        phase: 'Failed',
+        completionTime: minute(29),
+        conditions: [condition('Ready', 'False', `${reason}`)],
+      };
+      const spec = { clusterRef: demo, source: {}, keys: { confirm: {} } };
+      api.store.put(resources.etcdrestores, json({ metadata: { ...metadata, name }, spec, status: ended }));
+    }
+    const output = await explained(api);
+    assert.match(output, /kubectl etcd recover demo/);
+    assert.match(output, /EtcdRestore "a"/);
+    assert.doesNotMatch(output, /EtcdRestore "copy"/);
+  });
+
   it('leads to the other data, whether the cluster waits, runs or is paused', async () => {
     for (const reason of ['BackupExists', 'ArchiveOpen']) {
       const apis = ['Running', 'Paused'].map((phase) => {

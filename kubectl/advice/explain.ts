@@ -278,10 +278,16 @@ export const buildExplanation = (
   const about = { cluster: name, serving: status.serving };
   const unreadyUsers = status.users?.filter(({ ready }) => !ready) ?? [];
   const aboutBackups = backupRemarks(observed, status);
+  const restoreRemedies = (reason: Reason): Remedy[] =>
+    restoreRemarks(observed)
+      .filter(({ remark }) => remark.reason === reason)
+      .map((remark) => restoreRemedy(remark, about, kubectl));
   const remedies: Remedy[] = [
     ...(operatorProblem === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
-    ...restoreRemarks(observed).map((remark) => restoreRemedy(remark, about, kubectl)),
+    ...restoreRemedies('Restoring'),
     ...withSuspension(status, collectRemedies(observed, status, troubles, kubectl), kubectl),
+    // These come after the cluster's own remedy, which several of them would otherwise push out of the list.
+    ...restoreRemedies('RestoreFailed'),
     ...unreadyUsers.slice(0, MAX_EXPLAINED_USERS).map((user) => userRemedy(user, kubectl)),
     ...placementRemedies(status, kubectl),
     ...aboutBackups.map(({ reason }) => remedyFor(reason, about, kubectl)),

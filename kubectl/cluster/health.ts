@@ -81,11 +81,15 @@ export const causeOf = (condition: Condition): Cause => ({
 
 /**
  * Whether the operator has yet to observe the latest generation. Until it does, the conditions describe the previous
- * spec, and a change that has not started would look complete.
+ * spec, and a change that has not started would look complete. After a revert, `Ready` is current one reconcile before
+ * `status.observedGeneration`, and `kubectl wait` returns then.
  */
-const hasUnobservedEdit = (etcdCluster: EtcdCluster | undefined): boolean =>
-  etcdCluster?.status?.observedGeneration !== undefined &&
-  etcdCluster.status.observedGeneration !== etcdCluster.metadata.generation;
+const hasUnobservedEdit = (etcdCluster: EtcdCluster | undefined): boolean => {
+  const { observedGeneration, conditions = [] } = etcdCluster?.status ?? {};
+  const ready = conditions.find(({ type, status }) => type === 'Ready' && status === 'True');
+  const { generation } = etcdCluster?.metadata ?? {};
+  return observedGeneration !== undefined && ![observedGeneration, ready?.observedGeneration].includes(generation);
+};
 
 const SPEC_CHANGED = {
   type: 'Progressing',

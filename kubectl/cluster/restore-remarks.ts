@@ -57,7 +57,9 @@ export const restoreRemarks = ({ restores, now }: ObservedCluster): RestoreRemar
         const endedAt = Date.parse(completionTime ?? conditions[0]?.lastTransitionTime ?? '');
         const purpose = `the restore has failed and is not retried. If you still need it, choose its ${source} again once all members are serving`;
         const next = spec.keys === undefined ? `etcd restore ${spec.clusterRef.name}` : `describe etcdrestore ${name}`;
-        return phase === 'Failed' && now - endedAt < FAILURE_VISIBLE_MS
+        // A backup tool's copy of a request never ran, and nobody waits for it.
+        const isCopy = conditions[0]?.reason === ('Recreated' satisfies Reason);
+        return phase === 'Failed' && !isCopy && now - endedAt < FAILURE_VISIBLE_MS
           ? buildRemark('RestoreFailed', 'has failed', purpose, next)
           : [];
       },
