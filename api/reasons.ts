@@ -301,7 +301,7 @@ export const REASONS = {
   BudgetTaken:
     "An unrelated PodDisruptionBudget has this cluster's name, so the cluster has none. Delete it and recreate it under another name. The operator then creates one that preserves quorum during drains.",
   EtcdMemberMissing:
-    'Pods or volumes of this cluster exist without their EtcdMembers. Crossplane recreates them; if this persists, follow the instructions in the message.',
+    'Pods or volumes of this cluster exist without their EtcdMembers. Crossplane recreates them; if this persists, check that Crossplane is running.',
   ForeignMembers:
     "Pods or volumes have this cluster's label, but this operator did not create them for it. They may hold its data, so find out who owns them. While they have the label, the operator does not bootstrap, restore or delete anything.",
   AllDataLost:

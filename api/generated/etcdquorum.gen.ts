@@ -2751,6 +2751,10 @@ export interface EtcdQuorumStatus {
    */
   returning?: EtcdQuorumReturning;
   /**
+   * EtcdMembers that Crossplane has to recreate, because their Pod or volume exists.
+   */
+  missingMembers?: string[];
+  /**
    * PersistentVolumeClaims of a previous etcd with this name, whose data the cluster does not have.
    */
   previousVolumes?: string[];

@@ -13,12 +13,14 @@ export const observedQuorum = (request: RunFunctionRequest): EtcdQuorum | undefi
   request.observed?.resources?.[QUORUM_KEY]?.resource as EtcdQuorum | undefined;
 
 /**
- * The member ordinals of a deleted cluster that is resuming from retained volumes. Its EtcdMembers were deleted with
- * it, so only the EtcdQuorum lists them.
+ * The ordinals of members whose data has outlived their EtcdMembers, so that only the EtcdQuorum lists them: after an
+ * undelete, a detach, or a restore by a backup tool.
  */
 export const returningOrdinals = (request: RunFunctionRequest, cluster: Cluster): readonly number[] => {
-  const { members } = asRecord(asRecord(asRecord(observedQuorum(request)).status).returning);
-  return (Array.isArray(members) ? members : []).flatMap((name) => parseOrdinal(cluster.name, String(name)) ?? []);
+  const { returning, missingMembers } = asRecord(asRecord(observedQuorum(request)).status);
+  return [asRecord(returning).members, missingMembers]
+    .flatMap((names) => (Array.isArray(names) ? names : []))
+    .flatMap((name) => parseOrdinal(cluster.name, String(name)) ?? []);
 };
 
 /**

@@ -109,8 +109,7 @@ const isLeftover = (slot: Slot, cluster: Cluster): boolean => {
  *   all of them, which saves circuit-breaker budget.
  * - If fewer than `replicas` remain, `Removed` slots are reused for new incarnations before new ordinals are added.
  *
- * `returning` lists the slots of a deleted cluster that is resuming, since its retained volumes belong to those
- * ordinals.
+ * `returning` lists the slots that have a Pod or volume but have lost their EtcdMember.
  *
  * The ordinals are not simply 0 to `replicas - 1`, because the controller may have removed a broken slot 1 of 5.
  * Requesting that slot again would make the cluster scale up and down once more.

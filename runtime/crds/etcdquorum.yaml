@@ -897,6 +897,11 @@ spec:
                   properties:
                     members: {type: array, maxItems: 32, items: {type: string}, description: Names of the EtcdMembers that have a volume.}
                     deletedAt: {type: string, format: date-time, description: When the EtcdCluster was deleted.}
+                missingMembers:
+                  type: array
+                  maxItems: 10
+                  items: {type: string}
+                  description: EtcdMembers that Crossplane has to recreate, because their Pod or volume exists.
                 previousVolumes:
                   type: array
                   maxItems: 9

@@ -137,7 +137,7 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: 'bootstraps a new cluster only after the last volume of an orphaned cluster is gone',
+    name: 'offers a recovery instead of a new cluster if only the last volume of an orphaned cluster is left',
     setup: (harness) => bootstrapped(harness, {}),
     run: async (harness) => {
       harness.remove(resources.etcdclusters, CLUSTER, 'Orphan');
@@ -149,12 +149,16 @@ export const scenarios: readonly Scenario[] = [
       for (const volume of others) harness.remove(resources.persistentvolumeclaims, volume);
       await harness.advance(30_000);
       harness.apply({ replicas: 1 });
-      await harness.until(reported('EtcdMemberMissing'), 'the volume is reported');
-      await harness.advance(60_000);
-      assert.equal(harness.pods.length, 0);
-      harness.remove(resources.persistentvolumeclaims, last ?? '');
+      await harness.until(({ quorum }) => quorum?.status?.survivors?.[0] !== undefined, 'a survivor is offered');
+      assert.deepEqual(
+        harness.volumes.map(({ metadata }) => metadata.name),
+        [last],
+      );
+      const clusterID = harness.quorum?.status?.clusterID;
+      harness.edit({ recovery: { survivor: `${CLUSTER}-2`, clusterID, acceptDataLoss: true } });
       await harness.settled();
     },
+    verify: assertCanary,
     skipCrashes: true,
   },
   {

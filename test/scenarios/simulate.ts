@@ -450,7 +450,9 @@ export const turnCrossplane = (sim: Simulation): void => {
   const wanted = ordinalsWithStandIn(
     slots.toSorted((a, b) => a.ordinal - b.ordinal),
     { name: CLUSTER, uid: etcdCluster.uid, replicas: etcdCluster.replicas } as unknown as FunctionCluster,
-    (sim.quorum.status.returning?.members ?? []).map((name) => parseOrdinal(CLUSTER, name) ?? -1),
+    [...(sim.quorum.status.returning?.members ?? []), ...(sim.quorum.status.missingMembers ?? [])].map(
+      (name) => parseOrdinal(CLUSTER, name) ?? -1,
+    ),
     sim.quorum.status,
   );
   for (const ordinal of wanted) {

@@ -1,6 +1,7 @@
 /** Finds Pods and volumes that have a cluster's label but do not belong to any of its EtcdMembers. */
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
-import { LABELS, ROLE_LEAVING } from '../../../api/names.ts';
+import { ANNOTATIONS, LABELS, ROLE_LEAVING } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedForeign } from '../../core/cluster/observed.ts';
 import { readLocation, storeOf } from '../../core/store/stores.ts';
 import type { Stored } from '../../ports/kube.ts';
@@ -64,6 +65,11 @@ export const observeForeign = (
       serving: isServing(pod),
       ...(pod.metadata.labels?.[LABELS.role] === ROLE_LEAVING ? { leaving: true as const } : {}),
     })),
-    ...volumes.map((volume) => ({ kind: 'volume' as const, ...common(volume), serving: false })),
+    ...volumes.map((volume) => ({
+      kind: 'volume' as const,
+      ...common(volume),
+      serving: false,
+      ...omitUndefined({ clusterID: volume.metadata.annotations?.[ANNOTATIONS.clusterID] }),
+    })),
   ].toSorted((a, b) => a.kind.localeCompare(b.kind) || (a.name < b.name ? -1 : 1));
 };

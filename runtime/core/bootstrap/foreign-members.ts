@@ -3,7 +3,7 @@
  * created them, and they may hold the cluster's data. If a new cluster were bootstrapped next to them, the same
  * Services would route to both.
  */
-import { LABELS } from '../../../api/names.ts';
+import { LABELS, parseOrdinal } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedForeign } from '../cluster/observed.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
@@ -14,8 +14,8 @@ import { hasOldMembers } from '../takeover/state/old-members.ts';
 
 const REASON = 'ForeignMembers' satisfies Reason;
 const MAX_LISTED_NAMES = 3;
-/** The maximum of the EtcdCluster's `spec.replicas`. */
-const MAX_MEMBERS = 9;
+/** That of the stand-in in a cluster with the maximum `spec.replicas`. */
+const MAX_ORDINAL = 9;
 
 const formatNames = (noun: string, objects: readonly ObservedForeign[]): readonly string[] => {
   if (objects.length === 0) return [];
@@ -69,18 +69,33 @@ export const foreignServiceWarning = (s: ClusterState): string | undefined => {
     : `clients may reach another database: the client Service also selects ${describeObjects(foreign)}, which this operator did not create`;
 };
 
-const ordinal = ({ slot = '' }: ObservedForeign): number => Number(/\d+$/.exec(slot)?.[0] ?? 0);
+/**
+ * The EtcdMembers that Crossplane has to recreate, after a detach or for a backup tool. It cannot tell them from
+ * `spec.replicas`, because scaling down leaves gaps in the ordinals. An object that may belong to another etcd cluster
+ * stays without one, unless there is no other data.
+ */
+export const missingMembers = (s: ClusterState): readonly string[] => {
+  const { cluster, foreign, membership } = s.observed;
+  const isEmpty = allPods(s).length + allVolumes(s).length === 0;
+  const listed = membership.known ? membership.value.members.map(({ name }) => name) : [];
+  const isOwn = ({ name, clusterID }: ObservedForeign): boolean =>
+    isEmpty || listed.includes(name) || (clusterID !== undefined && clusterID === s.clusterID);
+  const names = new Set(foreign.filter(isOwn).flatMap(({ slot }) => slot ?? []));
+  return [...names]
+    .filter((name) => (parseOrdinal(cluster, name) ?? Number.POSITIVE_INFINITY) <= MAX_ORDINAL)
+    .toSorted();
+};
 
-/** Waits for missing EtcdMembers. Crossplane recreates them, but only up to `spec.replicas`. */
-const waitForEtcdMembers = (objects: readonly ObservedForeign[]): Step => {
-  const size = Math.max(...objects.map(ordinal)) + 1;
-  const remedy =
-    size <= MAX_MEMBERS
-      ? `raise replicas to ${size} so that Crossplane recreates the EtcdMembers`
+export const waitForEtcdMembers = (s: ClusterState): Step => {
+  const missing = missingMembers(s);
+  const next =
+    missing.length > 0
+      ? `waiting for Crossplane to recreate ${missing.join(', ')}`
       : 'delete them unless their data is needed';
+  const objects = describeObjects(s.observed.foreign.filter(isLeftover));
   return wait(
     'EtcdMemberMissing',
-    `${describeObjects(objects)} may hold data of this cluster, but there is no EtcdMember for them; if this persists, ${remedy}`,
+    `${objects} may hold data of this cluster, but there is no EtcdMember for them; ${next}`,
     RETRY_MS,
   );
 };
@@ -99,7 +114,7 @@ export const foreignMembers: Rule = {
         ? allPods(s).length + allVolumes(s).length > 0
         : occupied.some((slot) => !hasLostData(slot));
     if (hasOwnData) return undefined;
-    if (observed.foreign.every(isLeftover)) return waitForEtcdMembers(observed.foreign);
+    if (observed.foreign.every(isLeftover)) return waitForEtcdMembers(s);
     return {
       do: 'AskHuman',
       reason: REASON,

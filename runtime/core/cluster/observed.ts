@@ -423,6 +423,8 @@ export type ObservedForeign = {
   readonly name: string;
   /** The EtcdMember in its label, if this operator created it. */
   readonly slot: string | undefined;
+  /** The etcd cluster whose data a volume holds, according to its annotation. */
+  readonly clusterID?: string | undefined;
   /** Whether the client Service routes to it. */
   readonly serving: boolean;
   /** Whether the controller has removed it from the client Service. */

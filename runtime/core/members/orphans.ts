@@ -1,5 +1,7 @@
 /** Removes orphans: members that etcd lists, that this operator added, and that have no Kubernetes objects left. */
+
 import type { EtcdMember } from '../../ports/etcd.ts';
+import { missingMembers, waitForEtcdMembers } from '../bootstrap/foreign-members.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState, Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -53,6 +55,7 @@ export const unknownMembers: Rule<Listed> = {
     // Rolling back a takeover only removes members, and must not be blocked by one that another EtcdCluster added.
     if (isTakeoverRolledBack(s)) return undefined;
     if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers', RETRY_MS);
+    if (missingMembers(s).length > 0) return waitForEtcdMembers(s);
     const found = findUnknownMembers(s).map((unknownMember) => ({
       unknownMember,
       verdict: classifyUnknownMember(s, unknownMember),

@@ -10,6 +10,7 @@ import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { plainStatus } from '../../../api/util/plain-status.ts';
+import { missingMembers } from '../bootstrap/foreign-members.ts';
 import { previousVolumeNames } from '../bootstrap/previous-volumes.ts';
 import { buildConditions, type ConditionValue, truncateMessage } from '../cluster/conditions.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
@@ -69,6 +70,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
   // A planned restart may interrupt quorum, but is not recorded as a quorum loss.
   const lossTopic = about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about;
   const { loss, survivors, snapshots, archive, furthest } = buildLossStatus(s, lossTopic);
+  const missing = missingMembers(s);
   const reported: ReportedFields = {
     clusterID: s.clusterID,
     clusterUID: before.clusterUID ?? quorum.controllerUID,
@@ -81,6 +83,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
     leader: phase === 'Paused' ? undefined : leader,
     voters: listMemberNames(s, false) ?? before.voters,
     learners: listMemberNames(s, true) ?? before.learners,
+    missingMembers: missing.length === 0 ? undefined : [...missing],
     previousVolumes: previousVolumeNames(s, step),
     takingOver: currentRecord(s),
     ...settingsRecords(s),

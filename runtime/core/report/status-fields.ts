@@ -42,6 +42,7 @@ const FIELDS = {
   downgradableTo: ESSENTIAL,
   externalAccess: ESSENTIAL,
   loss: ESSENTIAL,
+  missingMembers: ESSENTIAL,
   observedGeneration: ESSENTIAL,
   phase: ESSENTIAL,
   previousVolumes: ESSENTIAL,

@@ -1,0 +1,46 @@
+/** Applies an EtcdCluster to existing Pods or volumes whose ordinals are not those from 0 to `replicas - 1`. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { resources } from '../../../runtime/ports/kube.ts';
+import { assertCanary, bootstrapped } from '../canary.ts';
+import { CLUSTER, createHarness } from '../harness.ts';
+
+/** A derived quota would be dropped, which restarts the members. */
+const options = { quotaBackendBytes: 268_435_456 };
+
+const CASES = [[1], [0, 1, 3], [0, 3, 4], [2, 3, 4]].flatMap((staying) =>
+  (['Pods', 'volumes'] as const).map((from) => ({ staying, from })),
+);
+
+for (const { staying, from } of CASES) {
+  test(`continues with the ${from} of the members ${staying.join(', ')}`, async (t) => {
+    const harness = createHarness();
+    t.after(() => harness.close());
+    const size = Math.max(...staying) + 1;
+    await bootstrapped(harness, { replicas: size, options });
+    for (const leaving of Array.from({ length: size })
+      .keys()
+      .filter((ordinal) => !staying.includes(ordinal))) {
+      harness.edit({ replicas: harness.members.length - 1 });
+      harness.remove(resources.etcdmembers, `${CLUSTER}-${leaving}`);
+      await harness.settled();
+    }
+    const members = () => harness.members.map(({ metadata }) => metadata.name).toSorted();
+    const pods = () => harness.pods.map(({ metadata }) => (from === 'Pods' ? metadata.uid : metadata.name)).toSorted();
+    const expected = { members: staying.map((ordinal) => `${CLUSTER}-${ordinal}`), pods: pods() };
+    assert.deepEqual(members(), expected.members);
+
+    harness.remove(resources.etcdclusters, CLUSTER, 'Orphan');
+    await harness.until(({ etcdCluster }) => etcdCluster === undefined, 'the EtcdCluster is gone');
+    harness.remove(resources.etcdquorums, CLUSTER);
+    for (const name of members()) harness.remove(resources.etcdmembers, name);
+    await harness.until((now) => now.members.length === 0, 'the cluster is detached');
+    if (from === 'volumes') for (const { metadata } of harness.pods) harness.remove(resources.pods, metadata.name);
+    await harness.advance(30_000);
+    harness.apply({ replicas: staying.length, options });
+    await harness.settled();
+    assert.deepEqual({ members: members(), pods: pods() }, expected);
+    assert.equal(harness.quorum?.status?.missingMembers, undefined);
+    await assertCanary(harness);
+  });
+}
