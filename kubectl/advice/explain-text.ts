@@ -107,7 +107,9 @@ export const explanationText = (page: Page, explanation: ClusterExplanation): st
       ...unreadyUsersText(page, explanation, now),
       ...remarksText(page, remarks),
     ],
-    needsNoAction ? ['No action is needed.'] : actionsText(page, explanation),
+    needsNoAction
+      ? [`No action is needed${remarks.length === 0 ? '' : ' to keep it running, but read the notes above'}.`]
+      : actionsText(page, explanation),
     recoveryOptionsText(page, explanation),
     pages.length === 0 ? [] : labelled(page, 'Docs', pages),
     eventsText(page, explanation, now),

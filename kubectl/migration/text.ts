@@ -22,6 +22,7 @@ export const clusterText = (page: Page, report: ClusterReport, toYaml: (object: 
     steps = [],
     warnings = [],
     git,
+    oldVolumes = [],
     seconds,
     snapshotSeconds,
   } = sanitize(report);
@@ -55,6 +56,9 @@ export const clusterText = (page: Page, report: ClusterReport, toYaml: (object: 
           'Commit the manifests above.',
           ...(git.remove.length === 0 ? [] : [`Remove from Git, not from the cluster: ${git.remove.join(', ')}.`]),
         ])
+      : []),
+    ...(stage === 'Done' && mode === 'Join' && oldVolumes.length > 0
+      ? labelled(page, 'Clean up', [`The old volumes are no longer used: ${oldVolumes.join(', ')}.`])
       : []),
     ...(stage === 'Undone' ? labelled(page, 'Git', ['Revert what you committed for the migration.']) : []),
     '',

@@ -159,7 +159,9 @@ const waysBeforeBootstrap = (backups: StoredBackups, points: readonly Point[], c
       ...(newest === undefined || 'history' in planned
         ? []
         : [setIfExists(context, 'Restore', `restore the newest data, of cluster ID ${newest}`, hasSource)]),
-      ...points.map((point) => setSource(backups, point, context)),
+      ...points
+        .map((point) => setSource(backups, point, context))
+        .map((edit) => ('history' in planned ? { ...edit, purpose: `optional: ${edit.purpose}` } : edit)),
       ...(isUndecided ? [setIfExists(context, 'Ignore', 'start empty', hasSource)] : []),
     ],
   };

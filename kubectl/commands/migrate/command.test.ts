@@ -141,6 +141,7 @@ describe('kubectl etcd migrate', () => {
       /^Time +\d+ s, of which 5 s for the snapshot\nGit +Commit the manifests above.\n +Remove from Git, not from the cluster: PodDisruptionBudget mydb, StatefulSet mydb, etcd in\s+Helm\s+release\s+mydb/m,
     );
     assert.match(output, new RegExp(`clusterID: ${CLUSTER_ID}.*name: mydb-headless`, 's'));
+    assert.doesNotMatch(output, /old volumes are no longer used/);
     assert.doesNotMatch(output, new RegExp(`keepOldMembers|${btoa('secret')}`));
   });
 

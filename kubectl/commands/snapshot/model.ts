@@ -228,7 +228,7 @@ export const snapshotProgress = (namespace: string, snapshot: EtcdSnapshot): Sna
     );
   }
   const read =
-    progress?.bytes === undefined || progress.expectedBytes === undefined
+    progress?.bytes === undefined || !progress.expectedBytes
       ? ''
       : `. Read ${formatBytes(progress.bytes)} of about ${formatBytes(progress.expectedBytes)}`;
   return buildTask(namespace, 'Running', `${formatCondition(snapshot, 'Ready', WAITING_MESSAGE)}${read}`, snapshot);

@@ -61,12 +61,11 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
   const take = `To take one: ${kubectl(`etcd snapshot take ${cluster ?? 'CLUSTER'}`)}`;
   const stored = storeText(page, list.store, now);
   if (items.length === 0) {
-    // The store may hold snapshots that have no object.
-    const none = `${cluster ?? `Namespace ${namespace}`} has no ${list.store === undefined ? 'snapshots' : 'EtcdSnapshots'}.`;
-    return sections(
-      [list.store?.read === true && list.store.start !== undefined ? none : `${none} ${take}`],
-      ...stored,
-    );
+    const owner = cluster ?? `Namespace ${namespace}`;
+    if (list.store === undefined) return sections([`${owner} has no snapshots. ${take}`]);
+    // After a disaster, the backups have outlived their objects, and there is no cluster to take a snapshot of.
+    const none = `${owner} has no EtcdSnapshot objects, so any backups are only in the store.`;
+    return sections([list.store.read && list.store.start === undefined ? `${none} ${take}` : none], ...stored);
   }
   const isAll = cluster === undefined;
   const head = ['SNAPSHOT', ...(isAll ? ['CLUSTER'] : []), 'STATE', 'CREATED', 'REVISION', 'SIZE', 'RESTORE TEST'];
