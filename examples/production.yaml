@@ -22,6 +22,7 @@ spec:
       s3: {endpoint: https://s3.example.org, bucket: etcd, credentialsSecretRef: {name: prod-s3}}
       # encryption: {keySecretRef: {name: backup-keys}} # first create the key, as in docs/guides/backup.md
 ---
+# Keep this Secret out of Git: create it with kubectl or your secret manager instead.
 apiVersion: v1
 kind: Secret
 metadata:
