@@ -58,11 +58,14 @@ const request = async ({ ns }: Life, resource: Resource<KubeObject>, spec: objec
   };
 };
 
-/** What `cmctl renew` does. */
-const renew = ({ ns }: Life, certificate: string): Promise<string> => {
+/** What `cmctl renew` does. Returns the result for as long as nothing is issued; the request goes with its Certificate. */
+const renew = async ({ ns }: Life, certificate: string): Promise<Work['result']> => {
+  const uid = async (): Promise<string | undefined> => (await ns.get(allKinds.certificates, certificate))?.metadata.uid;
+  const before = await uid();
   const value = { type: 'Issuing', status: 'True', reason: 'ManuallyTriggered' };
   const patch = JSON.stringify([{ op: 'add', path: '/status/conditions/-', value }]);
-  return ns.kubectl(['patch', 'certificate', certificate, '--subresource=status', '--type=json', '-p', patch]);
+  await ns.kubectl(['patch', 'certificate', certificate, '--subresource=status', '--type=json', '-p', patch]);
+  return async () => ((await uid()) === before ? notYet(`${certificate} is not renewed`) : 'lost');
 };
 
 const entry = async ({ ns }: Life, secret: string, key: string): Promise<string | undefined> =>
@@ -142,15 +145,11 @@ export const OPERATIONS: Readonly<Record<Feature, (life: Life) => Promise<Work>>
     const side = pick(life, ['client', 'peer'] as const);
     const ca = `demo-managed-${side}-ca`;
     const old = await entry(life, `${ca}-tls`, 'tls.crt');
-    const { uid } = (await life.ns.get(allKinds.certificates, ca))?.metadata ?? {};
-    await renew(life, ca);
+    const notIssued = await renew(life, ca);
     return {
       result: async () => {
         const now = await entry(life, `${ca}-tls`, 'tls.crt');
-        if (now === old) {
-          const isRecreated = (await life.ns.get(allKinds.certificates, ca))?.metadata.uid !== uid;
-          return isRecreated ? 'lost' : notYet(`${ca} is not renewed`);
-        }
+        if (now === old) return notIssued();
         const trusted = await entry(life, side === 'client' ? 'app-etcd' : 'demo-peer-in-use', 'ca.crt');
         return completedIf(trusted === now, `the new ${side} CA is not the only one that is trusted`);
       },
@@ -160,13 +159,13 @@ export const OPERATIONS: Readonly<Record<Feature, (life: Life) => Promise<Work>>
   certificateRenewal: async (life) => {
     const name = `demo-${pick(life, ['server', 'peer', 'operator-client'])}`;
     const old = await entry(life, `${name}-in-use`, 'tls.crt');
-    await renew(life, name);
+    const notIssued = await renew(life, name);
     return {
       result: async () => {
         const [issued, inUse] = await Promise.all(
           ['tls', 'in-use'].map((end) => entry(life, `${name}-${end}`, 'tls.crt')),
         );
-        return completedIf(inUse !== old && inUse === issued, `the new ${name} is not in use`);
+        return issued === old ? notIssued() : completedIf(inUse === issued, `the new ${name} is not in use`);
       },
     };
   },
