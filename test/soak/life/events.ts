@@ -1,7 +1,7 @@
 /** Makes each event in the table happen. An event returns once its cause is gone, without waiting for the cluster. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import { generatedRootSecretName } from '../../../api/names.ts';
+import { generatedRootSecretName, LABELS } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import { runtimeName, systemNamespace } from '../../../scripts/release/names.ts';
 import { loseNamespace } from '../../e2e/disaster.ts';
@@ -51,7 +51,10 @@ export const HAPPENINGS: Readonly<Record<Event, Happening>> = {
     const { replicas = 3 } = spec;
     spec.replicas = 0;
     await sync(life);
-    await eventually('the members have stopped', async () => assert.deepEqual(await podsOf(life.ns, 'demo'), []), WAIT);
+    // The seed Pod of a restore stays until the cluster resumes.
+    const members = async () =>
+      (await podsOf(life.ns, 'demo')).filter(({ metadata }) => !metadata.labels?.[LABELS.helper]);
+    await eventually('the members have stopped', async () => assert.deepEqual(await members(), []), WAIT);
     await condition(() => getCluster(life.ns, 'demo'), 'Available', { status: 'False' }, WAIT);
     await linger(life, 5);
     spec.replicas = replicas;
