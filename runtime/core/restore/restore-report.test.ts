@@ -162,3 +162,13 @@ describe('the status of an EtcdRestore', () => {
     assert.equal(describeLostData({ ...past, revisionBefore: '20' }), 'nothing');
   });
 });
+
+test('a restore that is not verified yet says that it waits for a paused or suspended cluster', () => {
+  const { quorum } = observed({ restoring: restoring() });
+  assert.ok(quorum);
+  const withSpec = (spec: object) =>
+    summary(observed({}, { quorum: { ...quorum, spec: { ...quorum.spec, ...spec } } }));
+  assert.equal(withSpec({}), 'Verifying False RestoreVerifying');
+  assert.equal(withSpec({ replicas: 0 }), 'Verifying False ClusterPaused');
+  assert.equal(withSpec({ suspend: true }), 'Verifying False ClusterSuspended');
+});

@@ -113,7 +113,10 @@ const verifyingState = (of: Restoring, { seed, quorum, unavailable }: RestoreObs
   const refused = quorum?.status.conditions?.find(({ reason }) => reason === 'PodRefused');
   if (refused !== undefined && (seed === undefined || of.verified !== undefined))
     return { phase: 'Verifying', reason: 'PodRefused', message: refused.message ?? '' };
+  const blocker = quorum && findClusterBlocker(quorum);
   if (of.verified === undefined) {
+    if (blocker?.reason === 'ClusterPaused' || blocker?.reason === 'ClusterSuspended')
+      return { phase: 'Verifying', reason: blocker.reason, message: blocker.why };
     const { problem } = seedResult(seed, readSeedReport);
     return {
       phase: 'Verifying',
@@ -130,7 +133,7 @@ const verifyingState = (of: Restoring, { seed, quorum, unavailable }: RestoreObs
           reason: 'NodeLost' as const,
           why: `the restore is waiting because these Pods are on unavailable nodes, where the operator could not confirm that they have stopped: ${unavailable?.members.join(', ')}. ${FENCING_ADVICE}`,
         };
-  const { reason, why } = (quorum === undefined ? undefined : findClusterBlocker(quorum)) ??
+  const { reason, why } = blocker ??
     unconfirmed ?? {
       reason: 'RestoreVerifying' as const,
       why: "it will replace the cluster's data in a few seconds",
