@@ -266,19 +266,13 @@ describe("a schedule's restore tests", () => {
   const good = (name: string, created: string) => snapshot(name, 'Complete', created);
   const upToDate = { lastScheduleTime: '2026-11-30T12:00:00.000Z' };
 
-  test('cover the first snapshot and every nth after it', () => {
-    assert.equal(begins({ spec: observed().spec }), false, 'the spec requests no restore tests');
-    assert.equal(begins({ spec: every(3) }), true);
-    assert.equal(
-      begins({ spec: every(3), snapshots: [withProof(good('a', '10:00:00'))] }),
-      false,
-      'the first snapshot is being tested',
-    );
-    // Reconcile repeatedly, with the status carrying the count from one reconcile to the next.
+  /** Reconciles repeatedly, with the status carrying the count from one reconcile to the next. */
+  const provenOfTen = (recreatedAt?: number): number[] => {
     let status: ScheduleObserved['status'] = {};
     let snapshots: ScheduledSnapshot[] = [];
     const proven: number[] = [];
     for (let n = 0; n < 10; n += 1) {
+      if (n === recreatedAt) status = {};
       const now = at('12:00:00') + n * 3_600_000;
       const times = { last: now, before: now - 3_600_000, next: now + 3_600_000 };
       const common = { now, times, spec: every(3), createdAt: at('12:00:00') };
@@ -289,14 +283,29 @@ describe("a schedule's restore tests", () => {
         createdAt: now + 1_000,
         proofRequest: step.prove ? 'schedule' : undefined,
       };
-      status = planSchedule(observed({ ...common, status, snapshots: [...snapshots, created] })).status ?? {};
+      status = planSchedule(observed({ ...common, status, snapshots: [...snapshots, created] })).status ?? status;
       const time = new Date(now + 60_000).toISOString();
       if (step.prove) proven.push(n);
       // Retention leaves only two EtcdSnapshots.
       snapshots = [...snapshots.slice(-1), step.prove ? withProof(created, { time }) : created];
-      status = planSchedule(observed({ ...common, now: now + 90_000, status, snapshots })).status ?? {};
+      status = planSchedule(observed({ ...common, now: now + 90_000, status, snapshots })).status ?? status;
     }
-    assert.deepEqual(proven, [0, 3, 6, 9]);
+    return proven;
+  };
+
+  test('cover the first snapshot and every nth after it', () => {
+    assert.equal(begins({ spec: observed().spec }), false, 'the spec requests no restore tests');
+    assert.equal(begins({ spec: every(3) }), true);
+    assert.equal(
+      begins({ spec: every(3), snapshots: [withProof(good('a', '10:00:00'))] }),
+      false,
+      'the first snapshot is being tested',
+    );
+    assert.deepEqual(provenOfTen(), [0, 3, 6, 9]);
+  });
+
+  test('go on after the schedule was recreated', () => {
+    assert.deepEqual(provenOfTen(2), [0, 3, 6, 9]);
   });
 
   test('are requested until one passes, and again if the snapshot to be tested has failed', () => {
@@ -459,6 +468,15 @@ describe('a schedule whose last snapshot is obsolete', () => {
       assert.equal(stepOf({ ...change, status: { lastScheduleTime: new Date(step.due).toISOString() } }), 'Wait');
     });
   }
+
+  test('names the extra snapshot as its last one', () => {
+    const change = after({ clusterID: 'c0' });
+    const { step } = planSchedule(observed(change));
+    assert.ok(step.do === 'Begin');
+    const snapshots = [...(change.snapshots ?? []), snapshot(step.name, 'Started', '12:09:00')];
+    const status = { ...change.status, lastSnapshot: 'nightly-1' };
+    assert.equal(planSchedule(observed({ ...change, status, snapshots })).status?.lastSnapshot, step.name);
+  });
 
   test('does not count a snapshot in a former destination', () => {
     assert.equal(reasonOf({ ...moved, cluster: 'silent' }, 'BackupHealthy'), 'BackupPending');

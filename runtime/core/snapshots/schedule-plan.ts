@@ -184,6 +184,13 @@ const retryTime = ({ name, snapshots }: ScheduleObserved): Instant | undefined =
   return snapshots.some((one) => isRunning(one) && one.name !== scheduledName(name, due)) ? undefined : due;
 };
 
+/** A recreated schedule has no status, so it continues from its predecessor's snapshots. */
+const lastBegun = ({ name, createdAt, status, snapshots }: ScheduleObserved): Instant | undefined => {
+  if (status.lastScheduleTime !== undefined) return Date.parse(status.lastScheduleTime);
+  const first = scheduledName(name, createdAt);
+  return snapshots.every((one) => one.name === first) ? undefined : Math.max(...snapshots.map((one) => one.createdAt));
+};
+
 /** The scheduled time of the snapshot that is due now, if any. */
 const dueNow = (observed: ScheduleObserved): Instant | undefined => {
   const { times, now, spec, status, snapshots } = observed;
@@ -192,17 +199,13 @@ const dueNow = (observed: ScheduleObserved): Instant | undefined => {
   // Names have a resolution of one second.
   if (replaced !== undefined) return replaced.createdAt + 1_000;
   const { last } = times;
-  const recorded = status.lastScheduleTime === undefined ? undefined : Date.parse(status.lastScheduleTime);
+  const begun = lastBegun(observed);
   // Take the first snapshot immediately, so that a new cluster has a backup before its first scheduled run. It stays
   // due until the status records it.
-  const first = scheduledName(observed.name, observed.createdAt);
-  if (recorded === undefined && snapshots.every(({ name }) => name === first)) return observed.createdAt;
-  // A recreated schedule has no status, so use its predecessor's snapshots to avoid taking another one immediately.
-  const begun = recorded ?? Math.max(...snapshots.map(({ createdAt }) => createdAt));
+  if (begun === undefined) return observed.createdAt;
   const deadlineMs = (spec.startingDeadlineSeconds ?? STARTING_DEADLINE_SECONDS) * 1_000;
   if (last !== undefined && last > begun && now - last <= deadlineMs) return last;
   const [latest] = snapshots.toSorted(laterFirst);
-  // Once recorded, an extra snapshot is not due again, even if its EtcdSnapshot is deleted.
   const extra = latest !== undefined && isObsolete(observed, latest) ? latest.createdAt + 1_000 : undefined;
   if (extra !== undefined && extra > begun) return extra;
   const retry = retryTime(observed);
@@ -426,6 +429,17 @@ const countSinceProof = (
   return { snapshotsSinceProof: after.length };
 };
 
+/** Neither an extra snapshot nor those of a recreated schedule's predecessor were recorded when they were due. */
+const lastStarted = ({
+  snapshots,
+  status: { lastSnapshot, lastScheduleTime = '' },
+}: ScheduleObserved): string | undefined => {
+  const [latest] = snapshots.toSorted(laterFirst);
+  return latest === undefined || (lastSnapshot !== undefined && latest.createdAt < Date.parse(lastScheduleTime))
+    ? lastSnapshot
+    : latest.name;
+};
+
 const buildStatus = (observed: ScheduleObserved, begun: Instant | undefined, name: string | undefined) => {
   const newest = newestComplete(observed);
   const activity = activeCondition(observed);
@@ -438,11 +452,11 @@ const buildStatus = (observed: ScheduleObserved, begun: Instant | undefined, nam
   const { snapshotsSinceProof: _, archive: __, otherHistory: ___, missingKeyIDs: ____, ...before } = observed.status;
   const missing = missingKeyIDs(keyNeeds(observed)).slice(0, MAX_REPORTED);
   const proof = lastProofOf(observed);
+  const scheduledAt = begun ?? lastBegun(observed);
   const next: EtcdSnapshotScheduleStatus = {
     ...before,
-    ...(begun === undefined ? {} : { lastScheduleTime: time(begun) }),
-    // A recreated schedule continues from its predecessor's snapshots.
-    ...omitUndefined({ lastSnapshot: name ?? before.lastSnapshot ?? observed.snapshots.toSorted(laterFirst)[0]?.name }),
+    ...(scheduledAt === undefined ? {} : { lastScheduleTime: time(scheduledAt) }),
+    ...omitUndefined({ lastSnapshot: name ?? lastStarted(observed) }),
     ...(newest?.status.completionTime === undefined ? {} : { lastSuccessfulTime: newest.status.completionTime }),
     ...omitUndefined({
       lastProof: proof,
