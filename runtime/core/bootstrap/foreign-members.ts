@@ -9,6 +9,7 @@ import type { ObservedForeign } from '../cluster/observed.ts';
 import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
+import { listedIncarnation } from '../cluster/unknown-members.ts';
 import { allPods, allVolumes, hasLostData } from '../pods/member-predicates.ts';
 import { hasOldMembers } from '../takeover/state/old-members.ts';
 
@@ -77,7 +78,10 @@ export const foreignServiceWarning = (s: ClusterState): string | undefined => {
 export const missingMembers = (s: ClusterState): readonly string[] => {
   const { cluster, foreign, membership } = s.observed;
   const isEmpty = allPods(s).length + allVolumes(s).length === 0;
-  const listed = membership.known ? membership.value.members.map(({ name }) => name) : [];
+  // A learner that has never started has no name yet, only a peer URL.
+  const listed = membership.known
+    ? membership.value.members.map((one) => listedIncarnation(s.observed, one)?.name)
+    : [];
   const isOwn = ({ name, clusterID }: ObservedForeign): boolean =>
     isEmpty || listed.includes(name) || (clusterID !== undefined && clusterID === s.clusterID);
   const names = new Set(foreign.filter(isOwn).flatMap(({ slot }) => slot ?? []));

@@ -3,10 +3,21 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { assertCanary, bootstrapped } from '../canary.ts';
-import { CLUSTER, createHarness } from '../harness.ts';
+import { CLUSTER, createHarness, type Harness } from '../harness.ts';
 
 /** A derived quota would be dropped, which restarts the members. */
 const options = { quotaBackendBytes: 268_435_456 };
+
+/** Leaves only the volumes, as a backup tool restores them, or the Pods too. */
+const detach = async (harness: Harness, leaves: 'Pods' | 'volumes'): Promise<void> => {
+  harness.remove(resources.etcdclusters, CLUSTER, 'Orphan');
+  await harness.until(({ etcdCluster }) => etcdCluster === undefined, 'the EtcdCluster is gone');
+  harness.remove(resources.etcdquorums, CLUSTER);
+  for (const { metadata } of harness.members) harness.remove(resources.etcdmembers, metadata.name);
+  await harness.until(({ members }) => members.length === 0, 'the cluster is detached');
+  if (leaves === 'volumes') for (const { metadata } of harness.pods) harness.remove(resources.pods, metadata.name);
+  await harness.advance(30_000);
+};
 
 const CASES = [[1], [0, 1, 3], [0, 3, 4], [2, 3, 4]].flatMap((staying) =>
   (['Pods', 'volumes'] as const).map((from) => ({ staying, from })),
@@ -30,13 +41,7 @@ for (const { staying, from } of CASES) {
     const expected = { members: staying.map((ordinal) => `${CLUSTER}-${ordinal}`), pods: pods() };
     assert.deepEqual(members(), expected.members);
 
-    harness.remove(resources.etcdclusters, CLUSTER, 'Orphan');
-    await harness.until(({ etcdCluster }) => etcdCluster === undefined, 'the EtcdCluster is gone');
-    harness.remove(resources.etcdquorums, CLUSTER);
-    for (const name of members()) harness.remove(resources.etcdmembers, name);
-    await harness.until((now) => now.members.length === 0, 'the cluster is detached');
-    if (from === 'volumes') for (const { metadata } of harness.pods) harness.remove(resources.pods, metadata.name);
-    await harness.advance(30_000);
+    await detach(harness, from);
     harness.apply({ replicas: staying.length, options });
     await harness.settled();
     assert.deepEqual({ members: members(), pods: pods() }, expected);
@@ -44,3 +49,19 @@ for (const { staying, from } of CASES) {
     await assertCanary(harness);
   });
 }
+
+test('continues with the volume of a learner that has never started, and is not needed any more', async (t) => {
+  const harness = createHarness();
+  t.after(() => harness.close());
+  await bootstrapped(harness, { replicas: 1, options });
+  harness.kubelet.pullSlowly(/^demo-1-/);
+  harness.edit({ replicas: 2 });
+  await harness.until(({ writes, pods }) => writes.includes('memberAddLearner') && pods.length === 2, 'it is added');
+  await detach(harness, 'volumes');
+  harness.kubelet.pullSlowly(undefined);
+  harness.apply({ replicas: 1, options });
+  await harness.settled();
+  assert.equal((await harness.membership())?.members.length, 1);
+  assert.equal(harness.volumes.length, 1);
+  await assertCanary(harness);
+});
