@@ -108,7 +108,7 @@ export const snapshotInfo = (snapshot: EtcdSnapshot): SnapshotInfo => {
         proof === undefined
           ? undefined
           : { result: proof.result, time: proof.time, ...omitUndefined({ archive: proof.archive }) },
-      proving: phase === 'Complete' && pendingProofRequest(snapshot) !== undefined ? true : undefined,
+      proving: phase === 'Complete' && pendingProofRequest(snapshot) !== undefined ? (true as const) : undefined,
       problem: snapshotProblem(snapshot),
     }),
   };

@@ -29,9 +29,8 @@ for (const { staying, from } of CASES) {
     t.after(() => harness.close());
     const size = Math.max(...staying) + 1;
     await bootstrapped(harness, { replicas: size, options });
-    for (const leaving of Array.from({ length: size })
-      .keys()
-      .filter((ordinal) => !staying.includes(ordinal))) {
+    for (let leaving = 0; leaving < size; leaving += 1) {
+      if (staying.includes(leaving)) continue;
       harness.edit({ replicas: harness.members.length - 1 });
       harness.remove(resources.etcdmembers, `${CLUSTER}-${leaving}`);
       await harness.settled();
