@@ -15,7 +15,7 @@ import { hasOldMembers } from '../takeover/state/old-members.ts';
 
 const REASON = 'ForeignMembers' satisfies Reason;
 const MAX_LISTED_NAMES = 3;
-/** That of the stand-in in a cluster with the maximum `spec.replicas`. */
+/** The ordinal of the stand-in in a cluster with the maximum `spec.replicas`. */
 const MAX_ORDINAL = 9;
 
 const formatNames = (noun: string, objects: readonly ObservedForeign[]): readonly string[] => {
