@@ -278,10 +278,9 @@ export const buildExplanation = (
   const about = { cluster: name, serving: status.serving };
   const unreadyUsers = status.users?.filter(({ ready }) => !ready) ?? [];
   const aboutBackups = backupRemarks(observed, status);
+  const aboutRestores = restoreRemarks(observed);
   const restoreRemedies = (reason: Reason): Remedy[] =>
-    restoreRemarks(observed)
-      .filter(({ remark }) => remark.reason === reason)
-      .map((remark) => restoreRemedy(remark, about, kubectl));
+    aboutRestores.filter(({ remark }) => remark.reason === reason).map((one) => restoreRemedy(one, about, kubectl));
   const remedies: Remedy[] = [
     ...(operatorProblem === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
     ...restoreRemedies('Restoring'),

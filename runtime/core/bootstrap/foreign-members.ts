@@ -77,6 +77,7 @@ export const foreignServiceWarning = (s: ClusterState): string | undefined => {
  */
 export const missingMembers = (s: ClusterState): readonly string[] => {
   const { cluster, foreign, membership } = s.observed;
+  if (foreign.length === 0) return [];
   const isEmpty = allPods(s).length + allVolumes(s).length === 0;
   // A learner that has never started has no name yet, only a peer URL.
   const listed = membership.known
