@@ -48,9 +48,6 @@ const DECLARED = {
 /** A request that is not in Git is lost with its namespace, and must not run a second time in a restored one. */
 const REQUESTED = { ...DECLARED, namespaceLost: 'ends', namespaceRestored: 'ends' } as const;
 
-/** A renewal by hand is requested in the status of a Certificate, which the EtcdCluster owns. */
-const RENEWED = { ...REQUESTED, reinstall: 'ends', reinstallTwice: 'ends' } as const;
-
 /** A request that needs the members may fail if they go away. */
 const NEEDS_MEMBERS = { ...REQUESTED, pause: 'ends', reinstall: 'ends', reinstallTwice: 'ends' } as const;
 
@@ -74,9 +71,9 @@ export const FEATURES = {
   rebuild: { keptIn: "the store's history records; a search or download can start again", after: DECLARED },
   caRotation: {
     keptIn: "the CA's Secret, the in-use copies, and the CAs that each Pod was started with",
-    after: RENEWED,
+    after: REQUESTED,
   },
-  certificateRenewal: { keptIn: 'the issued Secret and its in-use copy', after: RENEWED },
+  certificateRenewal: { keptIn: 'the issued Secret and its in-use copy', after: REQUESTED },
   passwordRotation: { keptIn: 'the generated Secret and its in-use copy, which the volumes own', after: REQUESTED },
   keyRotation: { keptIn: "the user's Secret, and the key ID in each stored object", after: DECLARED },
   growth: { keptIn: 'the PersistentVolumeClaims', after: DECLARED },

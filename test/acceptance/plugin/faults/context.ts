@@ -33,7 +33,8 @@ export type Faults = Readonly<Record<string, Fault>>;
  * Anchored because the descriptions of several reasons contain the same sentence. The scheduler may put two members on
  * one node, for which `explain` suggests a move, but only if the cluster is otherwise healthy.
  */
-export const NO_ACTION_NEEDED = /^No action is needed\b|then move a member:$/m;
+export const NO_ACTION_NEEDED =
+  /^No action is needed( to keep it running, but read the notes above)?\.$|then move a member:$/m;
 export const RESOLVES_AUTOMATICALLY = /this should resolve automatically/;
 export const RECOVER = /kubectl etcd recover demo/;
 
