@@ -292,6 +292,12 @@ describe('kubectl etcd migrate', () => {
     });
   });
 
+  it('names the old volumes after a join', async () => {
+    const world = await worldWith(SETUPS.plain);
+    const { output } = await world.run({ apply: true, mode: 'join', skipBackup: true }, { answer: () => 'yes' });
+    assert.match(output, /^Clean up +The old volumes are no longer used: data-mydb-0, data-mydb-1, data-mydb-2\.$/m);
+  });
+
   it('joins where adoption is impossible, and later on request', async () => {
     const adopted = await migrated([SETUPS.plain]);
     assert.equal((await adopted.apply({ mode: 'join' })).mode, 'Join');

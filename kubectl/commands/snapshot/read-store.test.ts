@@ -88,6 +88,14 @@ describe('the listing of a store', () => {
     }
   });
 
+  it('points to the store if no EtcdSnapshot is left, and suggests a snapshot only of a cluster that runs', async () => {
+    const waiting = running({ spec: { backup: { destination, ifExists: 'Wait' } }, quorum: { clusterID: undefined } });
+    const firstLine = async (api: FakeApi) => (await run(api, list, demo, holding(...LINE))).output.split('\n')[0];
+    const none = 'demo has no EtcdSnapshot objects, so any backups are only in the store.';
+    assert.equal(await firstLine(waiting), none);
+    assert.match((await firstLine(running())) ?? '', new RegExp(`^${none} To take one:`));
+  });
+
   it('offers nothing that needs a missing key', async () => {
     const encrypted = { ...destination, encryption: { keySecretRef: { name: 'keys' } } };
     const api = running({ schedule: { destination: encrypted } });
