@@ -86,6 +86,12 @@ export const showRunningVersion: ActionBuilder = ({ cluster }, kubectl) => [
   { purpose: 'check which version the serving members run', command: kubectl(`etcd status ${cluster}`) },
 ];
 
+/** The operator retries a failed seed Pod, and offers other data only if that is unlikely to help. */
+export const watchOrChooseOtherData: ActionBuilder = (subject, kubectl) =>
+  subject.details?.recoveryOptions === undefined
+    ? watch(subject, kubectl)
+    : [{ purpose: 'recover from other data instead', command: kubectl(`etcd recover ${subject.cluster}`) }];
+
 export const describeSeedPod: ActionBuilder = ({ cluster }, kubectl) => [
   {
     purpose: 'only if it fails again: check why the seed Pod, which restores the data, exits',

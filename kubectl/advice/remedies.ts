@@ -67,6 +67,7 @@ import {
   showPastRepairs,
   showRunningVersion,
   waitForRepair,
+  watchOrChooseOtherData,
 } from './data-actions.ts';
 
 const ARCHIVE = 'docs/runbooks/archive-unhealthy.md';
@@ -405,7 +406,11 @@ const GROUPS = [
   },
   { reasons: ['VolumeCopied'], suggest: startRecovery, page: `${QUORUM_LOSS}#volumes-copied-from-another-namespace` },
   { reasons: ['AllDataLost'], suggest: combine(listSnapshots, startRecovery), page: QUORUM_LOSS },
-  { reasons: ['SeedingFailed'], suggest: combine(watch, describeSeedPod), page: 'docs/runbooks/restore-failing.md' },
+  {
+    reasons: ['SeedingFailed'],
+    suggest: combine(watchOrChooseOtherData, describeSeedPod),
+    page: 'docs/runbooks/restore-failing.md',
+  },
   { reasons: ['Recovering'], suggest: watch, page: QUORUM_LOSS },
   {
     reasons: ['RecoveryRefused'],

@@ -89,6 +89,8 @@ export type FakeKubelet = {
   injectSidecar(name: string): void;
   /** Makes Pods that fetch the snapshot at this URI fail with this message. */
   failFetch(uri: string, args: string | undefined): void;
+  /** Makes etcd crash with this output in seed Pods that start it on a copy of this volume. */
+  crashOnCopyOf(volume: string, output: string): void;
   /** From now on, seed Pods report this size for every snapshot. */
   reportSnapshotBytes(bytes: number): void;
   /** Sets the cluster ID that seed Pods find in the snapshot's manifest. By default they report none. */
@@ -152,6 +154,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   const evictions = new Map<string, { readonly at: number; readonly force: boolean }>();
   const records = new Map<string, PodRecord>();
   const fetchErrors = new Map<string, string>();
+  const survivorCrashes = new Map<string, string>();
   let snapshotBytes = 1;
   let sourceClusterID: string | undefined;
   const starts: { pod: string; state: string; ran: boolean }[] = [];
@@ -399,12 +402,15 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     return true;
   };
 
+  const survivorVolume = (pod: Stored<Pod>): string =>
+    pod.spec?.volumes?.find(({ name }) => name === 'source')?.persistentVolumeClaim?.claimName ?? '';
+
   /** The disk from which a Pod restores its data. */
   const restoreSource = (pod: Stored<Pod>): { readonly disk: string; readonly directory?: string } => {
     const { namespace } = pod.metadata;
     const order = restoreRequest(pod);
     if (order !== undefined) return { disk: locationName(order.source) };
-    const source = pod.spec?.volumes?.find(({ name }) => name === 'source')?.persistentVolumeClaim?.claimName ?? '';
+    const source = survivorVolume(pod);
     const survivor = store.get({ resource: resources.persistentvolumeclaims, namespace, name: source });
     return { disk: survivor?.metadata.uid ?? '', directory: `${DATA_MOUNT}/${source}` };
   };
@@ -445,20 +451,18 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     record.restartAt = undefined;
     const order = restoreRequest(pod);
     const fetchError = order === undefined ? undefined : fetchErrors.get(locationName(order.source));
+    const common = { image: '', imageID: '', ready: false, restartCount: 0 };
     if (fetchError !== undefined) {
-      setStatus(pod, {
-        phase: 'Failed',
-        initContainerStatuses: [
-          {
-            name: 'fetch',
-            image: '',
-            imageID: '',
-            ready: false,
-            restartCount: 0,
-            state: { terminated: { exitCode: 1, message: fetchError } },
-          },
-        ],
-      });
+      const state = { terminated: { exitCode: 1, message: fetchError } };
+      setStatus(pod, { phase: 'Failed', initContainerStatuses: [{ ...common, name: 'fetch', state }] });
+      return;
+    }
+    const crash = survivorCrashes.get(survivorVolume(pod));
+    if (crash !== undefined) {
+      // This container is a sidecar, so the kubelet restarts it and the Pod never fails.
+      const state = { waiting: { reason: 'CrashLoopBackOff' } };
+      const lastState = { terminated: { exitCode: 2, message: crash } };
+      setStatus(pod, { phase: 'Pending', initContainerStatuses: [{ ...common, name: 'survivor', state, lastState }] });
       return;
     }
     const isSearch = pod.spec?.containers[0]?.command?.includes('search') === true;
@@ -479,7 +483,6 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
             ...(order?.opened === true ? { keys: String(options.etcdOf(pod).keysOn(restoreSource(pod))) } : {}),
           })
         : 'no database of etcd';
-    const common = { image: '', imageID: '', ready: false, restartCount: 0 };
     const statuses: ContainerStatus[] = [
       { ...common, name: 'report', state: { terminated: { exitCode: done ? 0 : 1, message } } },
       ...(sidecar === undefined ? [] : [{ ...common, name: sidecar, state: { running: {} } }]),
@@ -712,6 +715,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     },
     injectSidecar: (name) => {
       sidecar = name;
+    },
+    crashOnCopyOf: (volume, output) => {
+      survivorCrashes.set(volume, output);
     },
     failFetch: (uri, args) => {
       if (args === undefined) fetchErrors.delete(uri);

@@ -13,7 +13,7 @@ import { EXIT_CODES } from '../../cluster/health.ts';
 import { sanitize } from '../../util/terminal.ts';
 import { loadExplanation } from '../explain/command.ts';
 import { EXIT_CODES_TEXT } from '../status/command.ts';
-import { buildRecovery, type ClusterRecovery, REFUSED } from './model.ts';
+import { buildRecovery, CHOICE_FAILED, type ClusterRecovery } from './model.ts';
 import { progressText, recoveryText } from './text.ts';
 
 const readRecovery = async (ctx: CommandContext, { name = '', options }: CommandArgs): Promise<ClusterRecovery> => {
@@ -133,8 +133,8 @@ const runInteractive = async (ctx: CommandContext, args: CommandArgs): Promise<n
     shown = current;
     if (found.stage === 'NotLost' || !mayWait) break;
     if (found.stage === 'Undecided') {
-      // The operator rejected the recovery request, and the output already shows why.
-      if (decided !== undefined && decided !== current && found.waitsFor?.reason === REFUSED) break;
+      // The output already shows why, and another option needs another confirmation.
+      if (decided !== undefined && decided !== current && CHOICE_FAILED.includes(found.waitsFor?.reason ?? '')) break;
       const decision = decided === undefined ? await decide(ctx, args, found) : 'follow';
       if (decision === 'leave') break;
       if (decision === 'follow') decided ??= current;

@@ -18,7 +18,7 @@ import { revisionRange } from '../restore/archive-target.ts';
 /**
  * - `NotLost`: the cluster has quorum and no recovery is in progress.
  * - `Returning`: the members may still come back, so the operator offers no recovery yet.
- * - `Undecided`: the operator offers recovery options.
+ * - `Undecided`: the operator offers recovery options, also if the chosen one has failed.
  * - `Consented`: the user has confirmed one, but it has not started.
  * - `Recovering`: the operator is building a new cluster.
  * - `Joining`: the data is available again, and members are still being added.
@@ -136,16 +136,20 @@ const listSources = (
 ];
 
 /** The reason that the operator reports when it rejects spec.recovery. */
-export const REFUSED: Reason = 'RecoveryRefused';
+const REFUSED: Reason = 'RecoveryRefused';
+
+/** The reasons for which the operator does not go on with the chosen option. */
+export const CHOICE_FAILED: readonly string[] = [REFUSED, 'SeedingFailed'] satisfies Reason[];
 
 const recoveryStage = (observed: ObservedCluster, { state, waitsFor, consents }: ClusterExplanation): RecoveryStage => {
   const { phase, operation, clusterID, recovered = [] } = ifKnown(observed.quorum)?.status ?? {};
-  if (operation?.kind === RECOVERY) return 'Recovering';
+  const needsDecision = consents.length > 0 || waitsFor?.reason === REFUSED;
+  if (operation?.kind === RECOVERY) return needsDecision ? 'Undecided' : 'Recovering';
   if (phase === 'QuorumLost') {
     const confirmation = ifKnown(observed.etcdCluster)?.spec.recovery;
     const isConfirmed = confirmation?.acceptDataLoss === true && confirmation.clusterID === clusterID;
     if (isConfirmed && waitsFor?.reason !== REFUSED) return 'Consented';
-    return consents.length > 0 || waitsFor?.reason === REFUSED ? 'Undecided' : 'Returning';
+    return needsDecision ? 'Undecided' : 'Returning';
   }
   const last = recovered.at(-1);
   const isComplete = last === undefined || last.verifiedAt !== undefined || last.clusterID !== clusterID;

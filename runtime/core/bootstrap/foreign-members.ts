@@ -72,8 +72,8 @@ export const foreignServiceWarning = (s: ClusterState): string | undefined => {
 
 /**
  * The EtcdMembers that Crossplane has to recreate, after a detach or for a backup tool. It cannot tell them from
- * `spec.replicas`, because scaling down leaves gaps in the ordinals. An object that may belong to another etcd cluster
- * stays without one, unless there is no other data.
+ * `spec.replicas`, because scaling down leaves gaps in the ordinals. The volume of another etcd cluster stays without
+ * one, unless there is no other data.
  */
 export const missingMembers = (s: ClusterState): readonly string[] => {
   const { cluster, foreign, membership } = s.observed;
@@ -83,8 +83,9 @@ export const missingMembers = (s: ClusterState): readonly string[] => {
   const listed = membership.known
     ? membership.value.members.map((one) => listedIncarnation(s.observed, one)?.name)
     : [];
-  const isOwn = ({ name, clusterID }: ObservedForeign): boolean =>
-    isEmpty || listed.includes(name) || (clusterID !== undefined && clusterID === s.clusterID);
+  // A volume has no cluster ID until its member has served.
+  const isOwn = ({ kind, name, clusterID }: ObservedForeign): boolean =>
+    isEmpty || listed.includes(name) || (kind === 'volume' && (clusterID === undefined || clusterID === s.clusterID));
   const names = new Set(foreign.filter(isOwn).flatMap(({ slot }) => slot ?? []));
   return [...names]
     .filter((name) => (parseOrdinal(cluster, name) ?? Number.POSITIVE_INFINITY) <= MAX_ORDINAL)

@@ -1,6 +1,6 @@
 /** Rules for clusters without quorum. */
 
-import { incarnationName } from '../../../api/names.ts';
+import { incarnationName, LABELS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
@@ -199,11 +199,8 @@ export const quorumLost: Rule<Unlisted> = {
       return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, confirmation.why) };
     }
     if (foreign !== undefined) {
-      return wait(
-        'QuorumLost',
-        `${lost}; ${foreign}. The operator does not discard any data while they exist`,
-        RETRY_MS,
-      );
+      const next = `No recovery starts while they have the label ${LABELS.cluster}, so remove it unless their data is needed`;
+      return wait('QuorumLost', `${lost}; ${foreign}. ${next}`, RETRY_MS);
     }
     // Do not offer a recovery while members may still come back, because the user might discard data needlessly.
     const held = heldBySettings(s, voters).map(({ member }) => member.name);

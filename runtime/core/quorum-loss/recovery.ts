@@ -23,6 +23,7 @@ import {
   awaitSeed,
   awaitStart,
   createdResources,
+  findSeedPod,
   type NodeLossHandler,
   restartAfterNodeLoss,
   type SeedMessages,
@@ -32,6 +33,7 @@ import type { StoreLocation } from '../store/location.ts';
 import { readSource, sourceNoun } from '../store/sources.ts';
 import { readLocation } from '../store/stores.ts';
 import { isSameConfirmation } from './confirmation.ts';
+import { joinAdvice, offerSurvivor } from './recovery-options.ts';
 import { describeDataLoss } from './recovery-record.ts';
 import { eligibleSurvivors, isOwnSnapshot } from './survivors.ts';
 
@@ -160,11 +162,10 @@ const seedMessages = ({ slot: { member }, stored, source }: Recovery): SeedMessa
       ? `saving the data of ${member.name} and restoring it to a new volume`
       : `downloading, verifying and restoring ${source} alongside the lost cluster`,
   starting: `${member.name} is starting with the recovered data`,
-  ...(stored === undefined
-    ? {}
-    : {
-        failing: `the lost cluster is untouched: fix the cause, choose another ${stored.location.archive === undefined ? 'snapshot' : 'target or source'} in spec.recovery, or remove spec.recovery`,
-      }),
+  failing:
+    stored === undefined
+      ? `the volume of ${member.name} is untouched: fix the cause, or choose other data in spec.recovery`
+      : `the lost cluster is untouched: fix the cause, choose another ${stored.location.archive === undefined ? 'snapshot' : 'target or source'} in spec.recovery, or remove spec.recovery`,
 });
 
 const clusterTokenOf = ({ clusterID, incarnation }: Recovery): string => `${clusterID}-${incarnation}`;
@@ -203,6 +204,22 @@ const checksFor = ({
 }: StoreLocation): { readonly opened?: true; readonly loginOptional?: true } =>
   skipHashCheck === true || archive !== undefined ? { opened: true, loginOptional: true } : {};
 
+/**
+ * Offers the other copied volumes if etcd exits on the chosen one. A backup tool may have copied a member that had just
+ * been removed, which only its data shows. The next ordinal comes first, so that following the advice tries them all.
+ */
+const withOtherSurvivors = (s: ClusterState, recovery: Recovery, step: Step): Step => {
+  const hasExited = findSeedPod(recovery)?.seed?.problem?.exit?.step === 'survivor';
+  if (!hasExited || step.do !== 'Wait' || step.reason !== 'SeedingFailed') return step;
+  const { ordinal } = recovery.slot.member;
+  const all = eligibleSurvivors(s).toSorted((a, b) => a.slot.member.ordinal - b.slot.member.ordinal);
+  const offers = [
+    ...all.filter(({ slot }) => slot.member.ordinal > ordinal),
+    ...all.filter(({ slot }) => slot.member.ordinal < ordinal),
+  ].map((survivor, at) => offerSurvivor(s, at === 0 ? 'you can use' : 'or', survivor));
+  return offers.length === 0 ? step : { do: 'AskHuman', reason: step.reason, ...joinAdvice(step.message, ...offers) };
+};
+
 const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
   const { slot, incarnation, source, clusterID, stored } = recovery;
   const origin = slot.member.volumes.find(({ name }) => name === source)?.namespace;
@@ -225,7 +242,7 @@ const seedVolume = (s: ClusterState, recovery: Recovery): Step => {
     createSeedPod,
     stored === undefined ? restartOnceFenced(recovery) : restartOnNodeLoss(s, recovery),
   );
-  if ('do' in next) return next;
+  if ('do' in next) return withOtherSurvivors(s, recovery, next);
   const { revision, sha256: snapshot, takenAt, sourceClusterID, warning } = next;
   const rejection = stored === undefined ? undefined : rejectIfSurvivorIsNewer(s, recovery, revision);
   if (rejection !== undefined) return rejection;
@@ -314,6 +331,9 @@ export const recoverQuorum: Rule<Bootstrapped> = {
       if (observed.membership.known) return abandon(recovery, 'the cluster has regained quorum');
       if (!isStillConfirmed(s, recovery)) return abandon(recovery, 'spec.recovery was removed or changed');
     }
+    // The old members have stopped by now, so only the choice of other data cancels the recovery.
+    if (step === 'seeding' && quorum.spec.recovery?.clusterID === recovery.clusterID && !isStillConfirmed(s, recovery))
+      return abandon(recovery, 'spec.recovery was changed');
     if (step === 'filling') return seedVolume(s, recovery);
     const kept = slot.member.volumes.find((volume) => volume.name === source);
     if (stored === undefined && step !== 'starting' && (kept === undefined || kept.deleting)) {

@@ -49,7 +49,8 @@ const ETCD_STEPS = [...ETCDUTL_STEPS, 'opened', 'survivor'];
 const PANIC_EXIT_CODE = 2;
 
 export const failedStep = (step: string, exitCode: number, output: string): SeedProblem => {
-  const line = parseLastLine(output);
+  // Go prints a stack trace after the cause.
+  const line = parseLastLine(/^panic: .*/m.exec(output)?.[0] ?? output);
   const hasPanicked = exitCode === PANIC_EXIT_CODE && ETCDUTL_STEPS.includes(step);
   const reason = REASONS_BY_CAUSE.get(line.cause) ?? (hasPanicked ? 'SnapshotNotOpened' : 'SeedingFailed');
   return { reason, exit: { step, exitCode }, ...line };

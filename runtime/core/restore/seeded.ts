@@ -43,7 +43,7 @@ export const createdResources = ({ slot: { member }, incarnation }: Seeded) => {
   };
 };
 
-const findSeedPod = ({ slot: { member }, incarnation }: Seeded) =>
+export const findSeedPod = ({ slot: { member }, incarnation }: Seeded) =>
   member.pods.find(({ name }) => name === seedPodName(member.name, incarnation));
 
 /**

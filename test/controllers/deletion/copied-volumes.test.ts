@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { ANNOTATIONS } from '../../../api/names.ts';
+import { explain } from '../../../kubectl/commands/explain/command.ts';
 import { recover } from '../../../kubectl/commands/recover/command.ts';
 import { runAs } from '../../../kubectl/commands/user.fixture.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
@@ -55,6 +56,46 @@ it(
     await restoreAsCopy(harness, true);
     assert.deepEqual(harness.pods, []);
     await recoverFrom(harness, 'demo-0');
+  }),
+);
+
+for (const withPods of [false, true]) {
+  it(
+    `recovers a copy that was made before a stand-in had started, ${withPods ? 'with' : 'without'} its Pods`,
+    withCluster({}, async (harness) => {
+      harness.kubelet.makeUnschedulable(/^demo-3/);
+      harness.edit({ replicas: 4 });
+      await harness.until(({ volumes, pods }) => volumes.length + pods.length === 8, 'demo-3 has a Pod and a volume');
+      await restoreNamespace(harness, { withPods, spec: { replicas: 3 } });
+      await untilRecoveryOffered(harness);
+      await recoverFrom(harness, 'demo-0');
+    }),
+  );
+}
+
+it(
+  'offers each other volume in turn if etcd crashes on the chosen one, as it does on that of a removed member',
+  withCluster({}, async (harness) => {
+    const crash = 'panic: removed all voters\n\ngoroutine 124 [running]:\n\tgo.etcd.io/raft/v3/node.go:287 +0x245';
+    for (const ordinal of [0, 1]) harness.kubelet.crashOnCopyOf(harness.podOf(ordinal).metadata.name, crash);
+    await restoreAsCopy(harness);
+    const whileWaiting = Array(20).fill(() => harness.advance(5_000));
+    const confirm = () => runAs(harness, recover, { name: CLUSTER, options: { yes: true } }, { whileWaiting });
+    for (const next of ['demo-1', 'demo-2']) {
+      const { output, code } = await confirm();
+      assert.equal(code, 3, output);
+      const { status, reason, message = '' } = condition(harness, 'Stalled') ?? {};
+      assert.deepEqual([status, reason], ['True', 'SeedingFailed']);
+      assert.match(message, /survivor ended with 2: panic: removed all voters/);
+      const { actions, consents } = JSON.parse(
+        (await runAs(harness, explain, { name: CLUSTER }, { output: 'json' })).output,
+      );
+      assert.match(actions[0].command, /etcd recover demo/);
+      assert.equal(consents[0].survivor, next);
+    }
+    await confirm();
+    await harness.settled();
+    await assertCanary(harness);
   }),
 );
 

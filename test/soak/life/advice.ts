@@ -11,7 +11,7 @@ const RESTORE = /etcd restore/;
 /** The only decisions that an event may call for, each with the printed command that keeps the newest data. */
 const DECISIONS: Partial<Record<Event, Partial<Record<Reason, RegExp>>>> = {
   namespaceRestored: { BackupExists: RESTORE, RevisionTooLow: RECOVER, QuorumLost: RECOVER },
-  namespaceCopied: { VolumeCopied: RECOVER },
+  namespaceCopied: { VolumeCopied: RECOVER, SeedingFailed: RECOVER },
 };
 
 /** Returns false for any other reason, which has to clear by itself. */
