@@ -64,6 +64,14 @@ describe('the surviving data', () => {
   });
 });
 
+it('asks for another decision, instead of showing progress, if a recovery that has begun is refused', () => {
+  const status = { operation: { kind: 'RecoverQuorum', step: 'filling' } } as Partial<EtcdQuorumStatus>;
+  const stageFor = (reason: string) =>
+    recoveryFor(status, { consents: [], waitsFor: { reason, message: '' } } as Partial<ClusterExplanation>).stage;
+  assert.equal(stageFor('RecoveryRefused'), 'Undecided');
+  assert.equal(stageFor('StoreUnreachable'), 'Recovering');
+});
+
 describe('a running but unresponsive member', () => {
   it('may have more data than a snapshot, so recovery from the snapshot is not offered', () => {
     const recovery = recoveryFor({ snapshots: [nightly] }, { consents: [toSnapshot] }, [running('demo-2')]);

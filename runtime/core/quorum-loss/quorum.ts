@@ -199,7 +199,7 @@ export const quorumLost: Rule<Unlisted> = {
       return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, confirmation.why) };
     }
     if (foreign !== undefined) {
-      const next = `No recovery starts while they have the label ${LABELS.cluster}, so remove it unless their data is needed`;
+      const next = `No recovery starts while they exist. Only if none of them has data of this cluster, remove their label ${LABELS.cluster}`;
       return wait('QuorumLost', `${lost}; ${foreign}. ${next}`, RETRY_MS);
     }
     // Do not offer a recovery while members may still come back, because the user might discard data needlessly.
