@@ -138,7 +138,7 @@ const listSources = (
 /** The reason that the operator reports when it rejects spec.recovery. */
 const REFUSED: Reason = 'RecoveryRefused';
 
-/** The reasons for which the operator does not go on with the chosen option. */
+/** The reasons with which the operator asks for another option than the chosen one. */
 export const CHOICE_FAILED: readonly string[] = [REFUSED, 'SeedingFailed'] satisfies Reason[];
 
 const recoveryStage = (observed: ObservedCluster, { state, waitsFor, consents }: ClusterExplanation): RecoveryStage => {

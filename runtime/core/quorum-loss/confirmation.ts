@@ -24,7 +24,7 @@ const refused = (...clauses: readonly (string | Advice | undefined)[]): Confirma
 });
 
 /** Introduces the option that the operator would accept instead. */
-const INSTEAD = 'you can use';
+export const INSTEAD = 'you can use';
 
 /**
  * Evaluates whether the spec confirms data loss for this outage. A confirmation for another cluster ID is ignored,

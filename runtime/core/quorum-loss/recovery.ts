@@ -32,7 +32,7 @@ import { isAboveSeenRevisions, isSeedPod, revisionBump } from '../restore/seedin
 import type { StoreLocation } from '../store/location.ts';
 import { readSource, sourceNoun } from '../store/sources.ts';
 import { readLocation } from '../store/stores.ts';
-import { isSameConfirmation } from './confirmation.ts';
+import { INSTEAD, isSameConfirmation } from './confirmation.ts';
 import { joinAdvice, offerSurvivor } from './recovery-options.ts';
 import { describeDataLoss } from './recovery-record.ts';
 import { eligibleSurvivors, isOwnSnapshot } from './survivors.ts';
@@ -216,7 +216,7 @@ const withOtherSurvivors = (s: ClusterState, recovery: Recovery, step: Step): St
   const offers = [
     ...all.filter(({ slot }) => slot.member.ordinal > ordinal),
     ...all.filter(({ slot }) => slot.member.ordinal < ordinal),
-  ].map((survivor, at) => offerSurvivor(s, at === 0 ? 'you can use' : 'or', survivor));
+  ].map((survivor, at) => offerSurvivor(s, at === 0 ? INSTEAD : 'or', survivor));
   return offers.length === 0 ? step : { do: 'AskHuman', reason: step.reason, ...joinAdvice(step.message, ...offers) };
 };
 

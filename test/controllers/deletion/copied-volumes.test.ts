@@ -61,7 +61,7 @@ it(
 
 for (const withPods of [false, true]) {
   it(
-    `recovers a copy that was made before a stand-in had started, ${withPods ? 'with' : 'without'} its Pods`,
+    `recovers a copy that was made before a new member had started, ${withPods ? 'with' : 'without'} its Pods`,
     withCluster({}, async (harness) => {
       harness.kubelet.makeUnschedulable(/^demo-3/);
       harness.edit({ replicas: 4 });
