@@ -15,8 +15,17 @@ const isCopy = ({ troubles }: ClusterRecovery): boolean =>
 
 const COPY_NOTE = '1. Recovering this copy does not affect the original cluster';
 
-const bringBackText = (page: Page, { actions, troubles, stage }: ClusterRecovery, now: number): string[] => [
-  colourize(page, 'bold', '1. Bring the other members back if you can, which loses no data'),
+const SEEDING_FAILED: Reason = 'SeedingFailed';
+
+/** The user has already given up on the other members, and the chosen data could not be used. */
+const hasFailed = ({ waitsFor }: ClusterRecovery): boolean => waitsFor?.reason === SEEDING_FAILED;
+
+const adviceHeading = (page: Page, recovery: ClusterRecovery): string =>
+  hasFailed(recovery)
+    ? colourize(page, 'bold', '1. Find out why the chosen data could not be used')
+    : colourize(page, 'bold', '1. Bring the other members back if you can, which loses no data');
+
+const adviceText = (page: Page, { actions, troubles, stage }: ClusterRecovery, now: number): string[] => [
   ...(stage === 'Returning' && !troubles.some(({ reason }) => reason === 'ClusterSuspended')
     ? indented(page, 'Wait: they may still come back on their own, so the operator does not offer a recovery yet.')
     : []),
@@ -46,6 +55,12 @@ const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] 
 const RECOVERY_EFFECTS =
   'The operator creates a new cluster from a copy of this data, and keeps the old volumes until all members are serving. The cluster ID and revisions change, so clients must restart their watches. You can leave the line in place afterwards, because it applies only once. See docs/runbooks/quorum-loss.md';
 
+const confirmationHeading = (page: Page, recovery: ClusterRecovery): string => {
+  if (hasFailed(recovery)) return colourize(page, 'bad', '3. Only if you cannot fix the cause, choose other data');
+  if (isCopy(recovery)) return colourize(page, 'bold', '3. Give the copy its own cluster ID');
+  return colourize(page, 'bad', '3. Only if their data is permanently lost, confirm the recovery');
+};
+
 const confirmationText = (page: Page, recovery: ClusterRecovery): string[] => {
   const { consents, keptBy, unheard } = recovery;
   if (consents.length === 0) return [];
@@ -65,9 +80,7 @@ const confirmationText = (page: Page, recovery: ClusterRecovery): string[] => {
       ? `To confirm, ${add} to the EtcdCluster's spec${needsCompletion ? '' : '. In a terminal, or with --yes, this command does it for you'}:`
       : `${keptBy} manages this EtcdCluster, so ${add} to its spec in Git:`;
   return [
-    isCopy(recovery)
-      ? colourize(page, 'bold', '3. Give the copy its own cluster ID')
-      : colourize(page, 'bad', '3. Only if their data is permanently lost, confirm the recovery'),
+    confirmationHeading(page, recovery),
     ...indented(page, RECOVERY_EFFECTS),
     ...indented(page, where),
     ...consents.map(
@@ -100,7 +113,9 @@ export const recoveryText = (page: Page, recovery: ClusterRecovery): string => {
     ...(isOpen
       ? [
           reasonText(page, recovery),
-          isCopy(recovery) ? [colourize(page, 'bold', COPY_NOTE)] : bringBackText(page, recovery, now),
+          isCopy(recovery)
+            ? [colourize(page, 'bold', COPY_NOTE)]
+            : [adviceHeading(page, recovery), ...adviceText(page, recovery, now)],
           dataText(page, recovery, now),
           confirmationText(page, recovery),
         ]

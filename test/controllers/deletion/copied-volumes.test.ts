@@ -92,6 +92,8 @@ it(
       );
       assert.match(actions[0].command, /etcd recover demo/);
       assert.equal(consents[0].survivor, next);
+      const offer = (await runAs(harness, recover, { name: CLUSTER })).output;
+      assert.match(offer, /^1\. Find out why the chosen data could not be used$.*^3\. .* choose other data$/ms);
     }
     await confirm();
     await harness.settled();
