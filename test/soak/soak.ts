@@ -96,7 +96,7 @@ export const runSoaks = async (soaks: Soaks, args: readonly string[], print: Pri
   const end = performance.now() + minutes * 60_000;
   const results: SoakResult[] = [];
   for (const [i, [name, soak]] of chosen.entries()) {
-    print(`== ${name}, seed ${seed}: ${soak.what}`);
+    print(`== ${name}, ${only ?? `seed ${seed}`}: ${soak.what}`);
     // Time that an earlier soak did not use goes to the later ones.
     const share = (end - performance.now()) / (chosen.length - i);
     const cases = only === undefined ? soak.cases : () => [only];
