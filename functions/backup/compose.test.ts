@@ -102,6 +102,44 @@ describe('the Backup step', () => {
     assert.partialDeepStrictEqual(desired?.composite?.resource, { status: { backups: { archive } } });
   });
 
+  describe('after an edit of spec.backup', () => {
+    const encrypted = { ...backup.destination, encryption: { keySecretRef: { name: 'keys' } } };
+    const healthy = [{ type: 'BackupHealthy', status: 'True', reason: 'BackupFresh' }];
+    /** A healthy schedule whose status describes generation 1. */
+    const schedule = (spec: object, generation: number) => ({
+      resource: { metadata: { generation }, spec, status: { observedGeneration: 1, conditions: healthy } },
+    });
+    const health = (edited: EtcdClusterSpec['backup'], reported: string, resources: Record<string, object>) => {
+      const status = { conditions: [{ type: 'BackupHealthy', status: reported }] };
+      const composite = { resource: { ...observedCluster({ backup: edited }).resource, status } };
+      const input = { apiVersion: INPUT_API_VERSION, kind: 'Backup' };
+      return composeBackup({ input, observed: { composite, resources } }).conditions?.[0]?.status;
+    };
+
+    test('does not report a new destination as healthy before the schedule has looked at it', () => {
+      const edited = { ...backup, destination: encrypted };
+      assert.equal(health(edited, 'True', { [SCHEDULE_KEY]: schedule(backup, 1) }), 'Unknown');
+      assert.equal(health(edited, 'Unknown', { [SCHEDULE_KEY]: schedule(edited, 2) }), 'Unknown');
+      assert.equal(health(edited, 'Unknown', { [SCHEDULE_KEY]: schedule(edited, 1) }), 'True');
+    });
+
+    test('does the same for the second store', () => {
+      const edited = { ...backup, second: { destination: encrypted } };
+      const withSecond = (spec: object) => ({
+        [SCHEDULE_KEY]: schedule(backup, 1),
+        [SECOND_SCHEDULE_KEY]: schedule(spec, 1),
+      });
+      assert.equal(health(edited, 'True', withSecond(backup)), 'Unknown');
+      assert.equal(health(edited, 'True', withSecond({ destination: encrypted })), 'True');
+    });
+
+    test('stays healthy if the destination is the same', () => {
+      const edited = { ...backup, retention: { keepLast: 9 } };
+      assert.equal(health(edited, 'True', { [SCHEDULE_KEY]: schedule(backup, 1) }), 'True');
+      assert.equal(health(edited, 'True', { [SCHEDULE_KEY]: schedule(edited, 2) }), 'True');
+    });
+  });
+
   test("copies the schedule's condition to the EtcdCluster", () => {
     assert.deepEqual(composed({ backup }, withCondition('False')).conditions, [
       { type: 'BackupHealthy', status: 'False', reason: 'BackupFailed', message: 'no space' },
@@ -140,7 +178,8 @@ describe('a second store', () => {
 
   test('makes BackupHealthy report the worse of the two stores', () => {
     const health = (one: object, other?: object): string => {
-      const [{ status, message = '' } = {}] = composed(spec, one, other).conditions ?? [];
+      const second = other && { ...other, spec: { destination: { ...copies, encryption } } };
+      const [{ status, message = '' } = {}] = composed(spec, { ...one, spec: first }, second).conditions ?? [];
       return `${status} ${message.startsWith('spec.backup.second') ? 'second' : 'first'}`;
     };
     const [good, bad, pending] = [

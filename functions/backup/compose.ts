@@ -1,16 +1,18 @@
 /** The `Backup` step composes an EtcdSnapshotSchedule for each store and copies their status to the EtcdCluster. */
 
 import { secondBackup, secondScheduleName } from '../../api/backup/second.ts';
+import type { EtcdSnapshotDestination } from '../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotScheduleStatus } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
 import { hasTrait } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { fingerprint } from '../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { sortedJson } from '../../api/util/sorted-json.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
-import { ttlSeconds } from '../composing/cluster-state.ts';
-import { findCondition } from '../composing/conditions.ts';
+import { hasObservedGeneration, ttlSeconds } from '../composing/cluster-state.ts';
+import { findCondition, isConditionTrue } from '../composing/conditions.ts';
 import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
@@ -46,7 +48,12 @@ export const composeBackup: Compose = handleRenderErrors((request) => {
         ),
       }),
     },
-    conditions: [backupHealthyCondition(request, secondName)],
+    conditions: [
+      worseOf(
+        scheduleHealth(request, SCHEDULE_KEY, first.destination),
+        second && inSecondStore(cluster, scheduleHealth(request, SECOND_SCHEDULE_KEY, second.destination)),
+      ),
+    ],
     ttlSeconds: ttlSeconds(request, cluster),
   });
 });
@@ -126,22 +133,37 @@ const NOT_CONFIGURED: Condition = {
   message: 'spec.backup was removed.',
 };
 
-const scheduleHealth = (request: RunFunctionRequest, key: string): Condition =>
-  findCondition(observedSchedule(request, key), BACKUP_HEALTHY) ?? {
-    type: BACKUP_HEALTHY,
-    status: 'Unknown',
-    reason: 'BackupPending' satisfies Reason,
-    message: 'No snapshot has been taken yet.',
-  };
+const pending = (message: string): Condition => ({
+  type: BACKUP_HEALTHY,
+  status: 'Unknown',
+  reason: 'BackupPending' satisfies Reason,
+  message,
+});
+
+/**
+ * After the destination has changed, the schedule's `True` still describes the former one, first until Crossplane has
+ * updated the schedule and then until the controller has seen it. Other edits leave the condition as it is.
+ */
+const scheduleHealth = (request: RunFunctionRequest, key: string, destination: EtcdSnapshotDestination): Condition => {
+  const schedule = observedSchedule(request, key);
+  const health = findCondition(schedule, BACKUP_HEALTHY);
+  if (health === undefined) return pending('No snapshot has been taken yet.');
+  if (health.status !== 'True') return health;
+  const hasDestination = sortedJson(asRecord(asRecord(schedule).spec).destination) === sortedJson(destination);
+  const wasHealthy = isConditionTrue(request.observed?.composite?.resource, BACKUP_HEALTHY);
+  return hasDestination && (wasHealthy || hasObservedGeneration(schedule))
+    ? health
+    : pending('The operator has not yet seen the change of spec.backup.');
+};
+
+const inSecondStore = ({ name }: Cluster, health: Condition): Condition => ({
+  ...health,
+  message: `spec.backup.second (EtcdSnapshotSchedule ${secondScheduleName(name)}): ${health.message}`,
+});
 
 /** A store that has merely stored nothing yet must not hide the failure of the other. */
 const severity = ({ status, reason }: Condition): number =>
   status === 'True' ? 0 : status === 'Unknown' || hasTrait(reason, 'backupPending') ? 1 : 2;
 
-const backupHealthyCondition = (request: RunFunctionRequest, secondName: string | undefined): Condition => {
-  const first = scheduleHealth(request, SCHEDULE_KEY);
-  const second = scheduleHealth(request, SECOND_SCHEDULE_KEY);
-  return secondName === undefined || severity(second) <= severity(first)
-    ? first
-    : { ...second, message: `spec.backup.second (EtcdSnapshotSchedule ${secondName}): ${second.message}` };
-};
+const worseOf = (first: Condition, second: Condition | undefined): Condition =>
+  second === undefined || severity(second) <= severity(first) ? first : second;

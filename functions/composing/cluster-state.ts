@@ -24,12 +24,12 @@ export const returningOrdinals = (request: RunFunctionRequest, cluster: Cluster)
 };
 
 /**
- * Whether the controller has observed the EtcdQuorum's latest generation. Until then its conditions describe an older
+ * Whether the controller has observed the object's latest generation. Until then its conditions describe an older
  * spec, and a pending change would appear to be complete.
  */
-export const hasObservedGeneration = (quorum: EtcdQuorum | undefined): boolean => {
-  const generation = asRecord(asRecord(quorum).metadata).generation;
-  const observed = asRecord(asRecord(quorum).status).observedGeneration;
+export const hasObservedGeneration = (object: object | undefined): boolean => {
+  const generation = asRecord(asRecord(object).metadata).generation;
+  const observed = asRecord(asRecord(object).status).observedGeneration;
   return typeof generation !== 'number' || (typeof observed === 'number' && observed >= generation);
 };
 
