@@ -175,7 +175,7 @@ export const REASONS = {
   PasswordsInPlaintext:
     'Clients log in without TLS, as spec.auth.allowPlaintext permits, so anyone who can read the traffic learns their passwords. Add spec.tls.client.',
   PeersUnprotected:
-    'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Add spec.tls.peer.',
+    'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Set spec.tls.managed, or add spec.tls.peer.',
   ServerCertificateIsRoot:
     "The server certificate has the common name root, so etcd's JSON gateway can give requests without a login full access. Reissue it without a common name.",
   IssuerShared:

@@ -416,7 +416,10 @@ describe('the Exposed condition', () => {
   });
 
   test('is True with auth but no peer TLS, and explains the fix', () => {
-    assert.match(exposedCondition({ tls: OWN, auth }), /^True PeersUnprotected .*port 2380.*Add spec\.tls\.peer$/);
+    assert.match(
+      exposedCondition({ tls: OWN, auth }),
+      /^True PeersUnprotected .*port 2380.*spec\.tls\.managed, or add spec\.tls\.peer$/,
+    );
     assert.equal(exposedCondition({ tls: OWN }), 'False NothingExposed');
   });
 

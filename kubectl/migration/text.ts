@@ -33,6 +33,8 @@ export const clusterText = (page: Page, report: ClusterReport, toYaml: (object: 
     seconds === undefined
       ? []
       : [`${seconds} s${snapshotSeconds ? `, of which ${snapshotSeconds} s for the snapshot` : ''}`];
+  // Adopted members still run in the old objects.
+  const removal = mode === 'InPlace' ? 'Remove from Git, not from the cluster' : 'Remove from Git, if still there';
   const isInGit = stage === 'Done' && git !== undefined;
   return [
     // The manifests fill several screens, so they come before the result.
@@ -54,7 +56,7 @@ export const clusterText = (page: Page, report: ClusterReport, toYaml: (object: 
     ...(isInGit
       ? labelled(page, 'Git', [
           'Commit the manifests above.',
-          ...(git.remove.length === 0 ? [] : [`Remove from Git, not from the cluster: ${git.remove.join(', ')}.`]),
+          ...(git.remove.length === 0 ? [] : [`${removal}: ${git.remove.join(', ')}.`]),
         ])
       : []),
     ...(stage === 'Done' && mode === 'Join' && oldVolumes.length > 0

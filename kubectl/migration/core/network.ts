@@ -26,6 +26,9 @@ export const selectsOthers = (p: Planning, members: Pods, selector: Selector | u
 const portNumber = ({ pod }: EtcdProcess, port: string | number): string | number =>
   pod.containers.flatMap(({ ports = [] }) => ports).find(({ name }) => name === port)?.containerPort ?? port;
 
+/** The API server would add the protocol, and every `kubectl apply` of the manifest would then report a change. */
+const tcpPort = (port: number) => ({ port, protocol: 'TCP' }) as const;
+
 export const servicesOf = (p: Planning, pods: Pods): Live<'service'>[] =>
   all(p.objects, 'service').filter(
     ({ spec: { selector = {} } = {} }) =>
@@ -122,13 +125,13 @@ export const planNetworkPolicies = (
   const operator = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': p.settings.operatorNamespace } },
   };
-  const ports = Object.values(PORTS).map((port) => ({ port }));
+  const ports = Object.values(PORTS).map(tcpPort);
   const rules = {
     policyTypes,
     ...(policyTypes.includes('Ingress') && {
       ingress: [
         { from: [...members, operator], ports },
-        { from: [{ podSelector: { matchLabels: snapshotSelector(p.target) } }], ports: [{ port: PORTS.client }] },
+        { from: [{ podSelector: { matchLabels: snapshotSelector(p.target) } }], ports: [tcpPort(PORTS.client)] },
       ],
     }),
     ...(policyTypes.includes('Egress') && { egress: [{ to: members, ports }] }),
