@@ -581,6 +581,15 @@ describe('status', () => {
     assert.equal(statusOf(compose(request('Status', settled))).observedGeneration, 4);
   });
 
+  test('a new generation is observed only once the conditions of every step were written for it', () => {
+    const observedGeneration = (written: number) => {
+      const conditions = [{ type: 'Ready', status: 'True', observedGeneration: written }];
+      const status = { observedGeneration: 3, conditions };
+      return statusOf(compose(request('Status', { ...settled, status }))).observedGeneration;
+    };
+    assert.deepEqual([3, 4].map(observedGeneration), [3, 4]);
+  });
+
   test('the write is conditional on the resourceVersion that Crossplane read, so that stale conditions cannot reappear', () => {
     const statusRequest = request('Status', settled);
     const cluster = statusRequest.observed?.composite?.resource as { metadata: object };

@@ -29,7 +29,7 @@ import {
   ttlSeconds,
   UNSETTLED_SECONDS,
 } from '../composing/cluster-state.ts';
-import { findCondition, isConditionTrue } from '../composing/conditions.ts';
+import { findCondition, isConditionTrue, storedReady } from '../composing/conditions.ts';
 import { areMembersUpToDate } from '../composing/members-up-to-date.ts';
 import type { Compose, Condition, Ready, RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
@@ -164,6 +164,10 @@ const OUTCOME_CONDITIONS: readonly ConditionType[] = ['Accepted', 'Stalled'];
  */
 const areConditionsCurrent = (request: RunFunctionRequest, conditions: readonly Condition[], ready: Ready): boolean => {
   const composite = request.observed?.composite?.resource;
+  // Crossplane writes the conditions of all steps at once, and records the generation in its own. This also covers the
+  // conditions that this step cannot see, such as BackupHealthy.
+  const written = storedReady(composite)?.observedGeneration;
+  if (written !== undefined && written !== asRecord(asRecord(composite).metadata).generation) return false;
   const available = findCondition(composite, 'Available');
   // A new EtcdCluster has no stale conditions.
   if (available === undefined) return true;

@@ -242,7 +242,12 @@ export const createFakeCrossplane = (
     ];
     const stamped = reported.map((condition) => {
       const old = before.find(({ type, status }) => type === condition.type && status === condition.status);
-      return { ...condition, lastTransitionTime: old?.lastTransitionTime ?? new Date(now()).toISOString() };
+      const isOwn = ['Synced', 'Ready'].includes(condition.type);
+      return {
+        ...condition,
+        ...(isOwn && { observedGeneration: live.metadata.generation }),
+        lastTransitionTime: old?.lastTransitionTime ?? new Date(now()).toISOString(),
+      };
     });
     // Crossplane writes the status twice: first the fields with the old conditions, and then the new conditions.
     // The first write is a server-side apply, so it removes the fields that the functions no longer return.
