@@ -11,7 +11,8 @@ export const loseNamespace = async (ns: TestNamespace): Promise<void> => {
   const ref = { resource: resources.namespaces, name: ns.namespace };
   const { labels = {} } = (await ns.kube.get(ref))?.metadata ?? {};
   await ns.kube.delete(ref);
-  await waitForNamespaceDeletion(ns, SLOW.deadlineMs);
+  // The API server deletes Events one by one, which takes minutes for a long-lived namespace on a busy machine.
+  await waitForNamespaceDeletion(ns, 2 * SLOW.deadlineMs);
   await ns.kube.create(resources.namespaces, { metadata: { name: ns.namespace, labels } });
 };
 
