@@ -130,7 +130,7 @@ export const REASONS = {
   CertificateUnreadable:
     'etcd cannot use a certificate or key in the Secret. See the message for the cause, and replace it.',
   SecretMissing:
-    'A Secret that the spec references or cert-manager should create does not exist. Create it or, if cert-manager issues it, check its Certificate.',
+    'A Secret that the spec references or cert-manager should create does not exist. Create it, unless cert-manager issues it. In that case wait, and check its Certificate if the Secret is still missing after a minute.',
   SecretUnread:
     'The operator cannot read a Secret, possibly because it lacks permission. See the message for the cause.',
   SecretWrongType: 'The Secret has the wrong type. Delete it and recreate it with a type listed in the message.',
@@ -203,7 +203,7 @@ export const REASONS = {
 
   // Problems in Kubernetes
   Unschedulable:
-    'The Pod cannot be scheduled on any node. Unless an autoscaler is adding one, free up capacity, or change resources, affinity, tolerations or nodeSelector in the spec.',
+    'The Pod cannot be scheduled on any node. Unless an autoscaler is adding one, free up capacity, or change resources, affinity, topologySpreadConstraints, tolerations or nodeSelector in the spec.',
   VolumeNotProvisioned:
     'Kubernetes cannot provision the volume. Check storage.storageClassName and the provisioner; the message quotes the cause.',
   VolumeGrowing: 'Kubernetes is expanding the volumes while the members keep running. Wait for this to finish.',

@@ -38,7 +38,7 @@ spec:
   clusterRef: {name: prod}
   login: Certificate
   permissions:
-    - prefix: /app/
+    - {prefix: /app/, access: ReadWrite}
 ---
 # Stands in for your application: kubectl logs job/app
 apiVersion: batch/v1

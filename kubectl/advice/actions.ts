@@ -128,7 +128,7 @@ export const watch: ActionBuilder = ({ cluster, member, serving, state }, kubect
     ? []
     : [{ purpose: WATCH_PURPOSE, command: kubectl(`etcd status ${cluster} --watch`) }];
 
-const PLACEMENT_FIELDS = 'resources, affinity, tolerations or nodeSelector';
+const PLACEMENT_FIELDS = 'resources, affinity, topologySpreadConstraints, tolerations or nodeSelector';
 
 export const makeSchedulable: ActionBuilder = (subject, kubectl) =>
   // The operator has found the problem before it stopped a member, so there is no pending Pod to look at.
