@@ -173,6 +173,8 @@ export const ANNOTATIONS = {
    * Crossplane has applied the latest change.
    */
   specHash: `${GROUP}/asked`,
+  /** On a generated EtcdSnapshotSchedule: a hash of the destination in `spec.backup`, before any policy has patched it. */
+  destinationHash: `${GROUP}/destination-hash`,
   /**
    * On an EtcdQuorum and its EtcdMembers: the cluster's current rendering of its members, as JSON. Only the function
    * uses it.

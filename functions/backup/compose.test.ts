@@ -105,10 +105,13 @@ describe('the Backup step', () => {
   describe('after an edit of spec.backup', () => {
     const encrypted = { ...backup.destination, encryption: { keySecretRef: { name: 'keys' } } };
     const healthy = [{ type: 'BackupHealthy', status: 'True', reason: 'BackupFresh' }];
-    /** A healthy schedule whose status describes generation 1. */
-    const schedule = (spec: object, generation: number) => ({
-      resource: { metadata: { generation }, spec, status: { observedGeneration: 1, conditions: healthy } },
-    });
+    /** The healthy schedule for this `spec.backup`, whose status describes generation 1. */
+    const schedule = (applied: typeof backup, generation: number, key = SCHEDULE_KEY) => {
+      const { resource = {} } = composed({ backup: applied }).desired?.resources?.[key] ?? {};
+      const { metadata, spec } = resource as Record<string, object>;
+      const status = { observedGeneration: 1, conditions: healthy };
+      return { resource: { metadata: { ...metadata, generation }, spec, status } };
+    };
     const health = (edited: EtcdClusterSpec['backup'], reported: string, resources: Record<string, object>) => {
       const status = { conditions: [{ type: 'BackupHealthy', status: reported }] };
       const composite = { resource: { ...observedCluster({ backup: edited }).resource, status } };
@@ -125,12 +128,20 @@ describe('the Backup step', () => {
 
     test('does the same for the second store', () => {
       const edited = { ...backup, second: { destination: encrypted } };
-      const withSecond = (spec: object) => ({
+      const withSecond = (destination: typeof backup.destination) => ({
         [SCHEDULE_KEY]: schedule(backup, 1),
-        [SECOND_SCHEDULE_KEY]: schedule(spec, 1),
+        [SECOND_SCHEDULE_KEY]: schedule({ ...backup, second: { destination } }, 1, SECOND_SCHEDULE_KEY),
       });
-      assert.equal(health(edited, 'True', withSecond(backup)), 'Unknown');
-      assert.equal(health(edited, 'True', withSecond({ destination: encrypted })), 'True');
+      assert.equal(health(edited, 'True', withSecond(backup.destination)), 'Unknown');
+      assert.equal(health(edited, 'True', withSecond(encrypted)), 'True');
+    });
+
+    test('stays healthy if a policy has patched the destination, or an earlier release created the schedule', () => {
+      const { resource } = schedule(backup, 1);
+      const patched = { ...resource, spec: { ...resource.spec, destination: encrypted } };
+      const earlier = { ...resource, metadata: { generation: 1 } };
+      for (const one of [patched, earlier])
+        assert.equal(health(backup, 'True', { [SCHEDULE_KEY]: { resource: one } }), 'True');
     });
 
     test('stays healthy if the destination is the same', () => {
@@ -178,8 +189,7 @@ describe('a second store', () => {
 
   test('makes BackupHealthy report the worse of the two stores', () => {
     const health = (one: object, other?: object): string => {
-      const second = other && { ...other, spec: { destination: { ...copies, encryption } } };
-      const [{ status, message = '' } = {}] = composed(spec, { ...one, spec: first }, second).conditions ?? [];
+      const [{ status, message = '' } = {}] = composed(spec, one, other).conditions ?? [];
       return `${status} ${message.startsWith('spec.backup.second') ? 'second' : 'first'}`;
     };
     const [good, bad, pending] = [

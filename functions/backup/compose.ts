@@ -3,12 +3,11 @@
 import { secondBackup, secondScheduleName } from '../../api/backup/second.ts';
 import type { EtcdSnapshotDestination } from '../../api/generated/etcdsnapshot.gen.ts';
 import type { EtcdSnapshotScheduleStatus } from '../../api/generated/etcdsnapshotschedule.gen.ts';
-import { API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
+import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS } from '../../api/names.ts';
 import { hasTrait } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { fingerprint } from '../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
-import { sortedJson } from '../../api/util/sorted-json.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
 import { hasObservedGeneration, ttlSeconds } from '../composing/cluster-state.ts';
@@ -76,6 +75,10 @@ const renderSchedule = (
   backup: Omit<NonNullable<Cluster['spec']['backup']>, 'second'>,
   observed: object | undefined,
 ): Resource => {
+  const { labels, annotations } = buildMetadata(cluster, {
+    ...clusterLabels(cluster.name),
+    [LABELS.generated]: 'true',
+  });
   return {
     resource: {
       apiVersion: API_VERSION,
@@ -83,7 +86,8 @@ const renderSchedule = (
       metadata: {
         name,
         namespace: cluster.namespace,
-        ...buildMetadata(cluster, { ...clusterLabels(cluster.name), [LABELS.generated]: 'true' }),
+        labels,
+        annotations: { ...annotations, [ANNOTATIONS.destinationHash]: fingerprint(backup.destination) },
       },
       spec: { clusterRef: { name: cluster.name }, schedule: dailySchedule(cluster), ...backup },
     },
@@ -149,7 +153,9 @@ const scheduleHealth = (request: RunFunctionRequest, key: string, destination: E
   const health = findCondition(schedule, BACKUP_HEALTHY);
   if (health === undefined) return pending('No snapshot has been taken yet.');
   if (health.status !== 'True') return health;
-  const hasDestination = sortedJson(asRecord(asRecord(schedule).spec).destination) === sortedJson(destination);
+  const applied = asRecord(asRecord(asRecord(schedule).metadata).annotations)[ANNOTATIONS.destinationHash];
+  // Earlier releases did not set the annotation.
+  const hasDestination = applied === undefined || applied === fingerprint(destination);
   const wasHealthy = isConditionTrue(request.observed?.composite?.resource, BACKUP_HEALTHY);
   return hasDestination && (wasHealthy || hasObservedGeneration(schedule))
     ? health

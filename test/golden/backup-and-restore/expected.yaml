@@ -106,6 +106,7 @@ kind: EtcdSnapshotSchedule
 metadata:
   annotations:
     crossplane.io/composition-resource-name: backup
+    etcd-operator.cozystack.io/destination-hash: 2c5deec3
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
