@@ -7,7 +7,7 @@ import { processesInGroups } from '../cluster/control-groups.ts';
 import { diskInNode, isNodeName, nodeDisk } from '../cluster/layout.ts';
 import { freeze } from '../freeze.ts';
 import { podOf } from './etcd-cluster.ts';
-import { notYet } from './eventually.ts';
+import { eventually, notYet } from './eventually.ts';
 import { allKinds, type TestNamespace } from './namespace.ts';
 
 export type Volume = {
@@ -52,10 +52,12 @@ export const copyDataIn = async (volume: Volume, from: string): Promise<void> =>
   await chownTree(volume.data, uid, gid);
 };
 
-export const restoreData = async (volume: Volume, aside: string): Promise<void> => {
-  await rm(volume.data, { recursive: true, force: true });
-  await rename(aside, volume.data);
-};
+/** A restarting etcd may fill the data directory again at any step, so the steps are repeated until they succeed. */
+export const restoreData = (volume: Volume, aside: string): Promise<void> =>
+  eventually('the data is back on the volume', async () => {
+    await rm(volume.data, { recursive: true, force: true });
+    await rename(aside, volume.data);
+  });
 
 /** Copies the data of a member that does not run. */
 export const copyDataOut = async ({ data }: Volume, to: string): Promise<void> => {
