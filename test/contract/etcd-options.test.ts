@@ -199,7 +199,7 @@ async function answersFrequentPings(url: string, trust: object = {}): Promise<bo
 
 /**
  * etcd 3.5 does not log the type, so this leaves 60 holes in the file and checks where 40 new values are stored. An
- * array hands out the first pages that fit, and a map any.
+ * array hands out the first pages that fit, which lie in the first tenth. A map picks ten or more holes at random.
  */
 async function reusesFirstFreePages({ admin, client, bench }: Member): Promise<boolean> {
   // Hashing forces a commit.
@@ -219,7 +219,7 @@ async function reusesFirstFreePages({ admin, client, bench }: Member): Promise<b
     await admin.maintenance.hash();
   }
   const file = await readFile(bench.path('data', 'member', 'snap', 'db'));
-  return file.lastIndexOf(value) < start + (Number(dbSize) - start) / 3;
+  return file.lastIndexOf(value) < start + (Number(dbSize) - start) / 5;
 }
 
 async function exportsHistograms({ place }: Member): Promise<boolean> {
@@ -432,10 +432,12 @@ for (const version of memberEtcdVersions) {
 
     test('each declared default behaves like the unset option', async () => {
       const observeAll = async (options: EtcdMemberOptions): Promise<Record<string, unknown>> => {
-        await using member = await startMember(version, { options });
         const observed: Record<string, unknown> = {};
         for (const [name, { observe, slowDefault }] of Object.entries(EFFECTS)) {
-          if (name in DEFAULTS && slowDefault !== true) observed[name] = await observe(member);
+          if (!(name in DEFAULTS) || slowDefault === true) continue;
+          // An observation needs a new database. After large requests, for example, a map also reuses the first pages.
+          await using member = await startMember(version, { options });
+          observed[name] = await observe(member);
         }
         return observed;
       };
