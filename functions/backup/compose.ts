@@ -9,7 +9,7 @@ import type { Reason } from '../../api/reasons.ts';
 import { fingerprint } from '../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
-import { asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
+import { annotationsOf, asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
 import { hasObservedGeneration, ttlSeconds } from '../composing/cluster-state.ts';
 import { findCondition, isConditionTrue } from '../composing/conditions.ts';
 import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/protocol.ts';
@@ -153,7 +153,7 @@ const scheduleHealth = (request: RunFunctionRequest, key: string, destination: E
   const health = findCondition(schedule, BACKUP_HEALTHY);
   if (health === undefined) return pending('No snapshot has been taken yet.');
   if (health.status !== 'True') return health;
-  const applied = asRecord(asRecord(asRecord(schedule).metadata).annotations)[ANNOTATIONS.destinationHash];
+  const applied = annotationsOf(schedule)[ANNOTATIONS.destinationHash];
   // Earlier releases did not set the annotation.
   const hasDestination = applied === undefined || applied === fingerprint(destination);
   const wasHealthy = isConditionTrue(request.observed?.composite?.resource, BACKUP_HEALTHY);

@@ -282,6 +282,9 @@ export const asRecord = (value: unknown): { readonly [key: string]: unknown } =>
     ? (value as { readonly [key: string]: unknown })
     : {};
 
+export const annotationsOf = (object: unknown): { readonly [name: string]: unknown } =>
+  asRecord(asRecord(asRecord(object).metadata).annotations);
+
 /** Formats a value for a message, as JSON truncated to 80 characters. */
 export const formatValue = (value: unknown): string => {
   const text = value === undefined ? 'unset' : JSON.stringify(value);

@@ -3,12 +3,11 @@
  * EtcdQuorum and the EtcdMembers one after another, and the controller updates their status later still.
  */
 import { ANNOTATIONS } from '../../api/names.ts';
-import { asRecord } from './cluster.ts';
+import { annotationsOf, asRecord } from './cluster.ts';
 import { isConditionTrue } from './conditions.ts';
 import type { RunFunctionRequest } from './protocol.ts';
 
-const specFingerprint = (object: unknown): unknown =>
-  asRecord(asRecord(asRecord(object).metadata).annotations)[ANNOTATIONS.specHash];
+const specFingerprint = (object: unknown): unknown => annotationsOf(object)[ANNOTATIONS.specHash];
 
 /**
  * Whether the EtcdMember's Ready=True predates its latest spec change. Unready members are ignored: their status is

@@ -12,7 +12,7 @@ import { restartRelevantSpec } from '../../api/restart-part.ts';
 import { equalJson } from '../../api/util/equal-json.ts';
 import { fingerprint } from '../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
-import { asRecord, type Cluster } from '../composing/cluster.ts';
+import { annotationsOf, asRecord, type Cluster } from '../composing/cluster.ts';
 import { hasBootstrapped, isNonEmptyString, isSettled, observedQuorum } from '../composing/cluster-state.ts';
 import type { RunFunctionRequest } from '../composing/protocol.ts';
 import { existingSlots, isDeleting } from '../composing/slots.ts';
@@ -123,11 +123,8 @@ const matchesSpec =
   ({ spec }: EtcdMember): boolean =>
     equalJson(restartRelevantSpec(spec), restartRelevantSpec(desired));
 
-const annotationOf = (object: unknown, name: string): unknown =>
-  asRecord(asRecord(asRecord(object).metadata).annotations)[name];
-
 const restartRequest = (request: RunFunctionRequest): string | undefined => {
-  const value = annotationOf(request.observed?.composite?.resource, ANNOTATIONS.restartedAt);
+  const value = annotationsOf(request.observed?.composite?.resource)[ANNOTATIONS.restartedAt];
   return isNonEmptyString(value) ? fingerprint(value) : undefined;
 };
 
@@ -165,7 +162,7 @@ const existingRendering = (
 };
 
 const parsedAnnotation = (object: object | undefined): { readonly [key: string]: unknown } => {
-  const text = annotationOf(object, ANNOTATIONS.rendering);
+  const text = annotationsOf(object)[ANNOTATIONS.rendering];
   try {
     return isNonEmptyString(text) ? asRecord(JSON.parse(text)) : {};
   } catch {

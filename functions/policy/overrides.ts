@@ -5,7 +5,7 @@ import type { EtcdPolicyPatch, EtcdPolicyPatchTarget } from '../../api/generated
 import { CONTAINER, GROUP, LABELS } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Refusal } from '../composing/accepted.ts';
-import { asRecord, clusterAsWritten, getPolicyResult, isBlockedByPolicy } from '../composing/cluster.ts';
+import { annotationsOf, asRecord, clusterAsWritten, getPolicyResult, isBlockedByPolicy } from '../composing/cluster.ts';
 import { hasFinishedBootstrap, observedQuorum } from '../composing/cluster-state.ts';
 import { EXTERNAL_SERVICE_KEY, observedExternalService } from '../composing/external-access.ts';
 import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
@@ -87,7 +87,7 @@ const applyOverrides = (resource: Resource, contributions: readonly PolicyContri
   const rendered = resource.resource;
   const kind = asRecord(rendered).kind;
   if (rendered === undefined || typeof kind !== 'string' || !Object.hasOwn(PROTECTED, kind)) return { resource };
-  const annotations = asRecord(asRecord(asRecord(rendered).metadata).annotations);
+  const annotations = annotationsOf(rendered);
   // The operator's annotations are hidden from patches, so one that replaces all annotations does not remove them.
   const own = operatorKeys(annotations);
   let object = withAnnotations(
@@ -109,7 +109,7 @@ const applyOverrides = (resource: Resource, contributions: readonly PolicyContri
     if (result.problem !== undefined) return { resource, problem: result.problem };
     object = result.object;
   }
-  const others = asRecord(asRecord(asRecord(object).metadata).annotations);
+  const others = annotationsOf(object);
   return { resource: { ...resource, resource: withAnnotations(object, { ...others, ...own }) } };
 };
 
