@@ -145,6 +145,12 @@ describe('kubectl etcd migrate', () => {
     assert.doesNotMatch(output, new RegExp(`keepOldMembers|${btoa('secret')}`));
   });
 
+  it('allows the old objects to be pruned after a join', async () => {
+    const world = await worldWith(SETUPS.plain);
+    const { output } = await world.run({ apply: true, yes: true, skipBackup: true, mode: 'join', statefulset: 'mydb' });
+    assert.match(output, /by joining.*Remove from Git, if still there: .*StatefulSet mydb/s);
+  });
+
   it('keeps authentication on, and requests a server certificate with the old and the new names', async () => {
     const world = await migrated([SETUPS.aenix]);
     assert.deepEqual(specOf(world).auth, { enabled: true, rootWithoutPassword: true });
@@ -266,6 +272,8 @@ describe('kubectl etcd migrate', () => {
     assert.deepEqual(policy('from-app')?.egress, [{ to: [{ podSelector: fresh }] }]);
     assert.deepEqual(policy('old-pods')?.policyTypes, ['Ingress']);
     assert.match(JSON.stringify(policy('old-pods')?.ingress), /metadata.name":"operators"/);
+    const added = policy('old-pods')?.ingress?.flatMap(({ ports = [] }) => ports);
+    assert.deepEqual(new Set(added?.map(({ protocol }) => protocol)), new Set(['TCP']), 'as the API server stores it');
   });
 
   it('reads flags from a script, and warns about what it drops', async () => {
