@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { clientServiceName } from '../../api/names.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Resource } from '../../runtime/ports/kube.ts';
 import { conditionOf, etcdCluster, inMemory, podOf, podsOf, ready, waitForCleanup } from '../e2e/etcd-cluster.ts';
 import { recordHistory } from '../e2e/history.ts';
@@ -21,18 +22,8 @@ const TIMEOUT_MS = 300_000;
  */
 export const BETWEEN_CHANGES_MS = 30_000;
 
-/** The best and worst times of cozystack/etcd-operator, measured side by side on the local cluster (docs/reference/benchmarks.md). */
-const PEER = {
-  disk: { best: 26.4, worst: 27.1 },
-  memory: { best: 20.9, worst: 24.6 },
-  grow: { best: 18.3, worst: 18.3 },
-  shrink: { best: 0.3, worst: 0.3 },
-  memoryPod: { best: 15.2, worst: 15.3 },
-} as const;
-
-const print = (line: string): void => {
-  process.stdout.write(`${line}\n`);
-};
+/** In seconds. Scaling down has no goal, because it mostly waits for clients to leave each member. */
+const GOALS = { disk: 7.9, memory: 6.3, grow: 6.4, memoryPod: 5.3 } as const;
 
 export const median = (values: readonly number[]): number => {
   const sorted = values.toSorted((a, b) => a - b);
@@ -119,23 +110,14 @@ const timeBootstrap = (storage: EtcdCluster['spec']['storage']): Promise<number>
     return seconds;
   });
 
-const compareWithPeer = (
-  what: string,
-  seconds: readonly number[],
-  peer: { readonly best: number; readonly worst: number },
-  ratio: number,
-): Measurement[] => {
-  const middle = median(seconds);
-  print(
-    `${what}: ${seconds.map((one) => one.toFixed(1)).join(', ')} s; median ${middle.toFixed(1)} s, ` +
-      `${(middle / peer.best).toFixed(2)} to ${(middle / peer.worst).toFixed(2)} × the peer's ` +
-      `${peer.best === peer.worst ? peer.best : `${peer.best}–${peer.worst}`} s`,
-  );
-  return [
-    { what: `${what}, median of ${seconds.length}`, value: middle, unit: 's' },
-    // Use the peer's best time, because its worst time would overstate our advantage.
-    { what: `${what}, ratio to the peer`, value: middle / peer.best, unit: '×', budget: ratio },
-  ];
+const summarize = (what: string, seconds: readonly number[], budget?: number): Measurement => {
+  console.log(`${what}: ${seconds.map((one) => one.toFixed(1)).join(', ')} s`);
+  return {
+    what: `${what}, median of ${seconds.length}`,
+    value: median(seconds),
+    unit: 's',
+    ...omitUndefined({ budget }),
+  };
 };
 
 const repeated = async (work: () => Promise<number>): Promise<number[]> => {
@@ -145,17 +127,15 @@ const repeated = async (work: () => Promise<number>): Promise<number[]> => {
 };
 
 export const benchBootstrap = async (): Promise<Measurement[]> => [
-  ...compareWithPeer(
+  summarize(
     'EtcdCluster applied → 3 voters ready, volumes',
     await repeated(() => timeBootstrap({ size: '1Gi' })),
-    PEER.disk,
-    0.3,
+    GOALS.disk,
   ),
-  ...compareWithPeer(
+  summarize(
     'EtcdCluster applied → 3 voters ready, memory',
     await repeated(() => timeBootstrap(inMemory)),
-    PEER.memory,
-    0.3,
+    GOALS.memory,
   ),
 ];
 
@@ -236,10 +216,10 @@ export const benchScale = async (): Promise<Measurement[]> => {
   const lost = await repeated(() => timeReplacement('memory Pod'));
   const replaced = await repeated(() => timeReplacement('EtcdMember'));
   return [
-    ...compareWithPeer('scale 3 → 5', grown, PEER.grow, 0.35),
-    ...compareWithPeer('scale 5 → 3, until etcd lists 3 voters', listed, PEER.shrink, 1),
-    { what: 'scale 5 → 3, until the EtcdCluster is Ready', value: median(shrunk), unit: 's' },
-    ...compareWithPeer('memory Pod deleted → 3 voters', lost, PEER.memoryPod, 0.35),
-    { what: `EtcdMember with a volume deleted → 3 voters, median of ${RUNS}`, value: median(replaced), unit: 's' },
+    summarize('scale 3 → 5', grown, GOALS.grow),
+    summarize('scale 5 → 3, until etcd lists 3 voters', listed),
+    summarize('scale 5 → 3, until the EtcdCluster is Ready', shrunk),
+    summarize('memory Pod deleted → 3 voters', lost, GOALS.memoryPod),
+    summarize('EtcdMember with a volume deleted → 3 voters', replaced),
   ];
 };
