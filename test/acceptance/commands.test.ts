@@ -21,13 +21,16 @@ const extractCommands = (text: string): string[][] =>
       ),
   );
 
-/** These need the reader's files, shell or permissions, or third-party kinds, so only their flags are checked. */
-const FLAGS_ONLY =
-  /(^| )(-f|-k|--from-file|--patch-file|apply|config|can-i|OBJECT)\b|\$\(|aenix\.io|database\.coreos|argocd/;
+const NEEDS_FILES_OR_PERMISSIONS = /(^| )(-f|-k|--from-file|--patch-file|apply|config|can-i)\b/;
+const NEEDS_SHELL = /\bOBJECT\b|\$object\b|\$\(/;
+const THIRD_PARTY_KINDS = /aenix\.io|database\.coreos|argocd| tcp /;
+
+/** These commands cannot run here, so only their flags are checked. */
+const FLAGS_ONLY = [NEEDS_FILES_OR_PERMISSIONS, NEEDS_SHELL, THIRD_PARTY_KINDS];
 
 const findUsageError = async (words: readonly string[]): Promise<string | undefined> => {
   const isFragment = words.filter((word) => !word.startsWith('-')).length === 1;
-  const onlyFlags = isFragment || FLAGS_ONLY.test(words.join(' '));
+  const onlyFlags = isFragment || FLAGS_ONLY.some((pattern) => pattern.test(words.join(' ')));
   // The last `--as` wins, so drop any that the page passes.
   const args = words.filter((word) => !word.startsWith('--as'));
   // An inline command may end with `-f`, which would consume `--help` as its file name.
