@@ -34,6 +34,8 @@ import { createTenClusters } from './ten-clusters.ts';
 const OBSERVATION_MS = 30_000;
 const COMPOSED =
   'etcdquorums,etcdmembers,etcdcertificatesets,etcdsnapshotschedules,certificates,services,configmaps,networkpolicies';
+/** Earlier releases lack these annotations, which only the function reads. */
+const ADDED_ANNOTATIONS = [ANNOTATIONS.rendering, ANNOTATIONS.destinationHash];
 
 type Composed = { kind: string; metadata: Record<string, unknown>; spec?: unknown; data?: unknown };
 
@@ -44,7 +46,8 @@ async function listComposedResources(ns: TestNamespace): Promise<unknown[]> {
     const { name, uid, generation } = metadata;
     // Earlier releases lack this label, which only an admission policy reads.
     const { [LABELS.generated]: _generated, ...labels } = metadata.labels as Record<string, string>;
-    const { [ANNOTATIONS.rendering]: _, ...annotations } = metadata.annotations as Record<string, string>;
+    const annotations = { ...(metadata.annotations as Record<string, string>) };
+    for (const added of ADDED_ANNOTATIONS) delete annotations[added];
     if (kind !== 'EtcdQuorum') return { kind, name, uid, generation, labels, annotations, spec, data };
     // Earlier releases lack this field, which concerns only EtcdUsers. Adding it also raises the generation.
     delete (spec as EtcdQuorumSpec).tls?.client?.userCertificates;
