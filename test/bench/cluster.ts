@@ -110,8 +110,9 @@ const timeBootstrap = (storage: EtcdCluster['spec']['storage']): Promise<number>
     return seconds;
   });
 
-const summarize = (what: string, seconds: readonly number[], budget?: number): Measurement => {
-  console.log(`${what}: ${seconds.map((one) => one.toFixed(1)).join(', ')} s`);
+/** Prints each run with `decimals` places, and returns their median. */
+export const summarize = (what: string, seconds: readonly number[], budget?: number, decimals = 1): Measurement => {
+  console.log(`${what}: ${seconds.map((one) => one.toFixed(decimals)).join(', ')} s`);
   return {
     what: `${what}, median of ${seconds.length}`,
     value: median(seconds),

@@ -22,7 +22,7 @@ import { allKinds, type TestNamespace } from '../e2e/namespace.ts';
 import { runtimeMetrics } from '../e2e/runtime.ts';
 import { readClientTls } from '../e2e/secure-traffic.ts';
 import { authSpec, rootSecret, securedCluster } from '../e2e/secured-cluster.ts';
-import { inPlace, median, RUNS } from './cluster.ts';
+import { inPlace, RUNS, summarize } from './cluster.ts';
 import type { Measurement } from './function.ts';
 
 const USERS = Number(process.env.ETCD_OPERATOR_BENCH_USERS ?? 500);
@@ -94,13 +94,7 @@ const measureLogins = async (ns: TestNamespace, ip: string, others: number): Pro
     const what = `${login.toLowerCase()} login beside ${others} users`;
     const times: number[] = [];
     for (let run = 0; run < RUNS; run++) times.push(await timeLogin(ns, ip, login));
-    console.log(`${what}: ${times.map((seconds) => seconds.toFixed(2)).join(', ')} s`);
-    measurements.push({
-      what: `${what}, median of ${RUNS}`,
-      value: median(times),
-      unit: 's',
-      budget: LOGIN_BUDGET_SECONDS,
-    });
+    measurements.push(summarize(what, times, LOGIN_BUDGET_SECONDS, 2));
   }
   return measurements;
 };
