@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from 'kubernetes-types/networking/v1.js';
 import { matchesSelector } from '../../../api/selectors.ts';
-import { hostIP, podNetwork } from '../layout.ts';
+import { hostIP, isIPv6, podNetwork } from '../layout.ts';
 
 export type Network = {
   readonly policies: readonly NetworkPolicy[];
@@ -68,6 +68,9 @@ export const chains = { Ingress: 'POLICY-INGRESS', Egress: 'POLICY-EGRESS' } as 
 const isOwnFamily = (peer: string | undefined): boolean =>
   peer === undefined || isIP(peer.replace(/\/.*/, '')) === isIP(hostIP);
 
+/** Pods on one bridge find each other with these messages, which pass through the firewall, unlike ARP in IPv4. */
+const neighborDiscovery = isIPv6 ? ['neighbor-solicitation', 'neighbor-advertisement'] : [];
+
 /** The input for `iptables-restore --noflush`. A Pod that is not in the list has no network. */
 export function firewallRules({ policies, pods: all }: Network): string {
   // The address of a Pod that has ended may belong to another.
@@ -75,6 +78,7 @@ export function firewallRules({ policies, pods: all }: Network): string {
   const rules = (direction: Direction, own: string, other: string): string[] =>
     [
       '-m conntrack --ctstate ESTABLISHED,RELATED -j RETURN',
+      ...neighborDiscovery.map((type) => `-p icmpv6 --icmpv6-type ${type} -j RETURN`),
       // Tests and the API server connect from the host.
       `-s ${hostIP} -j RETURN`,
       ...pods.flatMap((pod) =>
