@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type EventEmitter, once } from 'node:events';
 import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
-import { connect as connectHttp2 } from 'node:http2';
+import { connect as connectHttp2, constants } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -111,19 +111,20 @@ const waitForClose = (connection: EventEmitter): Promise<void> =>
     });
   });
 
-const start = async (files: Record<string, string>, compose: Compose = echo, pollMs = 60_000) => {
+const start = async (files: Record<string, string>, options: { maxConnectionAgeMs?: number } = {}) => {
   const volume = await secretVolume();
   await volume.write(files);
   await linkFiles(volume.directory);
   const metrics = createMetrics();
   const listener = await listen({
     address: { host: undefined, port: 0 },
-    run: createRunner(compose, log, metrics),
+    run: createRunner(echo, log, metrics),
     maxReceiveBytes: 1024 * 1024,
     log,
     metrics,
     directory: volume.directory,
-    pollMs,
+    pollMs: 60_000,
+    ...options,
   });
   return {
     ...volume,
@@ -352,6 +353,18 @@ describe('server lifecycle', () => {
     await callOnce(listener.port, 'insecure');
     assert.equal(await listener.drain(200), 'broken');
     await closed;
+  });
+
+  test('the server ends an old connection gracefully, which makes Crossplane resolve the Service again', async (t) => {
+    const ca = crossplaneCA();
+    const serving = await start(certificateFiles(ca, functionServer(ca)), { maxConnectionAgeMs: 100 });
+    t.after(() => serving.stop());
+    const { certificate: cert, key } = crossplaneClient(ca);
+    const session = connectHttp2(`https://localhost:${serving.listener.port}`, { cert, key, ca: ca.certificate });
+    const codes = new Set<number>();
+    session.on('goaway', (code) => codes.add(code));
+    await waitForClose(session);
+    assert.deepEqual([...codes], [constants.NGHTTP2_NO_ERROR]);
   });
 
   for (const kind of ['mTLS', 'insecure'] as const) {

@@ -28,6 +28,8 @@ type ListenerOptions = {
   readonly maxReceiveBytes: number;
   readonly log: Logger;
   readonly metrics: Metrics;
+  /** Defaults to {@link MAX_CONNECTION_AGE_MS}. */
+  readonly maxConnectionAgeMs?: number;
 };
 
 /**
@@ -36,11 +38,19 @@ type ListenerOptions = {
  */
 const CONCURRENT_CALLS = 4;
 
-const grpcServer = ({ run, maxReceiveBytes }: ListenerOptions): Server => {
+/**
+ * Crossplane connects to each Pod, sends no keepalives, and resolves the Service again only when a connection ends. It
+ * would keep calling a Pod on a lost node until TCP gives up, after about 15 minutes. When a surviving Pod ends its own
+ * connection, Crossplane also drops the lost one. Its gRPC client resolves a name at most every 30 seconds.
+ */
+const MAX_CONNECTION_AGE_MS = 30_000;
+
+const grpcServer = ({ run, maxReceiveBytes, maxConnectionAgeMs = MAX_CONNECTION_AGE_MS }: ListenerOptions): Server => {
   const server = new Server({
     'grpc.max_receive_message_length': maxReceiveBytes,
     'grpc.max_send_message_length': -1,
     'grpc.max_concurrent_streams': CONCURRENT_CALLS,
+    'grpc.max_connection_age_ms': maxConnectionAgeMs,
   });
   for (const version of ['v1', 'v1beta1'] as const) {
     server.addService(runFunctionService(version), {

@@ -10,7 +10,7 @@ const SYSTEM = ['kube-system', 'crossplane-system', systemNamespace];
 
 /**
  * Moves DNS, the controller, Crossplane and the function off one node, and returns that node. If the function were lost
- * with its node, every call from Crossplane would hang for two minutes on the stale connection.
+ * with its node, calls from Crossplane would hang for two minutes on the stale connection.
  * @param beside nodes that have no system Pods and must stay that way
  */
 export const evacuateNode = async (

@@ -70,7 +70,10 @@ const nodeOnlySchemaTests = ['test/schema/generated.test.ts'];
 export const schemaTests: FileSet = { include: ['test/schema/*.test.ts'], exclude: nodeOnlySchemaTests };
 
 /** These tests stop nodes or the API server, so the cluster is checked and repaired between them. */
-const machineFaults = ['test/e2e/faults/{control-plane,node-loss}.test.ts', 'test/e2e/faults/restore-kills.variant.ts'];
+const machineFaults = [
+  'test/e2e/faults/{control-plane,node-loss}.test.ts',
+  'test/e2e/faults/{function-loss,restore-kills}.variant.ts',
+];
 
 /** These tests inject faults that do not affect each other, so they run concurrently. */
 const isolatedFaults = ['test/e2e/faults/{cert-manager,drain,snapshot-kills}.test.ts'];
