@@ -1,11 +1,10 @@
 /** Tests against a real API server which cert-manager Certificates the admission policy lets the controller write. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { userCertificateName } from '../../runtime/controllers/users/issuance.ts';
 import { userCertificate } from '../../runtime/core/users/certificate-request.ts';
 import { type ApiServer, startApiServer } from './apiserver.ts';
+import { applyPolicies } from './policy-waits.ts';
 
 const CERTIFICATES = '/apis/cert-manager.io/v1/namespaces/default/certificates';
 const RUNTIME = 'system:serviceaccount:etcd-operator-system:etcd-operator-runtime';
@@ -49,22 +48,13 @@ const own = (commonName?: string) => {
     ca: 'ab'.repeat(32),
   });
 };
-const other = () => {
-  const certificate = own();
-  return { ...certificate, metadata: { name: certificate.metadata.name } };
-};
 const create = (object: object) => server.request('POST', CERTIFICATES, object, RUNTIME);
 
 before(async () => {
   server = await startApiServer();
   // The policy comes first, because the operator may be installed before cert-manager.
-  await server.kubectl('apply', '-f', join(import.meta.dirname, '../../deploy/runtime/certificate-policy.yaml'));
-  await server.request('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', DEFINITION);
-  const deadline = performance.now() + 60_000;
-  while ((await create(other())).code !== 422) {
-    assert.ok(performance.now() < deadline, 'the policy takes effect');
-    await pause(200);
-  }
+  await applyPolicies(server, 'runtime/certificate-policy.yaml');
+  await server.define(DEFINITION);
 });
 after(async () => {
   await server[Symbol.asyncDispose]();
@@ -115,10 +105,12 @@ test("the controller may not give a Certificate the name of a cluster's own", as
   assert.match(body.message, /may write only Certificates that are named/);
 });
 
-test('the controller may not adopt or delete other Certificates, which other users may write', async () => {
+test('the controller may not create, adopt or delete other Certificates, which other users may write', async () => {
   const { metadata, ...rest } = own();
   const path = `${CERTIFICATES}/${metadata.name}`;
-  assert.equal((await server.request('POST', CERTIFICATES, { ...rest, metadata: { name: metadata.name } })).code, 201);
+  const other = { ...rest, metadata: { name: metadata.name } };
+  assert.equal((await create(other)).code, 422);
+  assert.equal((await server.request('POST', CERTIFICATES, other)).code, 201);
   assert.equal((await server.request('PATCH', path, { metadata: { labels: metadata.labels } }, RUNTIME)).code, 422);
   assert.equal((await server.request('DELETE', path, undefined, RUNTIME)).code, 422);
   assert.equal((await server.request('DELETE', path)).code, 200);

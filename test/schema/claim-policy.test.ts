@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { API_VERSION, LAST_SNAPSHOT_FINALIZER } from '../../api/names.ts';
 import { type ApiServer, startApiServer } from './apiserver.ts';
 import { convertXrd } from './definitions.ts';
+import { applyPolicies } from './policy-waits.ts';
 
 const root = join(import.meta.dirname, '../..');
 const CLUSTERS = `/apis/${API_VERSION}/namespaces/default/etcdclusters`;
@@ -19,7 +19,7 @@ const patch = (change: object, as = RUNTIME) => server.request('PATCH', `${CLUST
 before(async () => {
   server = await startApiServer();
   await server.define(await convertXrd(join(root, 'xrds/etcdcluster.yaml')));
-  await server.kubectl('apply', '-f', join(root, 'deploy/runtime/claim-policy.yaml'));
+  await applyPolicies(server, 'runtime/claim-policy.yaml');
   const etcdCluster = {
     apiVersion: API_VERSION,
     kind: 'EtcdCluster',
@@ -28,12 +28,6 @@ before(async () => {
   };
   const created = await server.request('POST', CLUSTERS, etcdCluster);
   assert.equal(created.code, 201, created.body.message);
-  // A new policy takes a moment to take effect.
-  const deadline = performance.now() + 60_000;
-  for (let n = 0; (await patch({ metadata: { annotations: { n: `${n}` } } })).code === 200; n += 1) {
-    assert.ok(performance.now() < deadline, 'the policy takes effect');
-    await pause(200);
-  }
 });
 after(async () => {
   await server[Symbol.asyncDispose]();
@@ -48,7 +42,12 @@ test('the controller may add and remove its finalizer', async () => {
 
 test('the controller may not write anything else to an EtcdCluster, but other users may', async () => {
   const spec = { spec: { replicas: 3 } };
-  for (const change of [spec, { metadata: { finalizers: [] } }, { metadata: { labels: { team: 'a' } } }]) {
+  for (const change of [
+    spec,
+    { metadata: { finalizers: [] } },
+    { metadata: { labels: { team: 'a' } } },
+    { metadata: { annotations: { team: 'a' } } },
+  ]) {
     const { code, body } = await patch(change);
     assert.equal(code, 422, JSON.stringify(change));
     assert.match(body.message, /only its finalizer/);

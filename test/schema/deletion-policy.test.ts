@@ -7,6 +7,7 @@ import { ANNOTATIONS, API_VERSION, LAST_SNAPSHOT_FINALIZER } from '../../api/nam
 import type { Reason } from '../../api/reasons.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { convertXrd } from './definitions.ts';
+import { applyPolicies } from './policy-waits.ts';
 
 const root = join(import.meta.dirname, '../..');
 const CLUSTERS = `/apis/${API_VERSION}/namespaces/default/etcdclusters`;
@@ -39,18 +40,7 @@ const remove = (name: string, propagationPolicy?: string, as = USER): Promise<Ap
 before(async () => {
   server = await startApiServer();
   await server.define(await convertXrd(join(root, 'xrds/etcdcluster.yaml')));
-  await server.kubectl('apply', '-f', join(root, 'deploy/runtime/size-policy.yaml'));
-  await server.kubectl('apply', '-f', join(root, 'deploy/runtime/deletion-policy.yaml'));
-  // The API server reloads policies once a second, possibly while kubectl is still applying them, so wait for the last
-  // one.
-  const inMemory = { ...KIND, metadata: { name: 'probe' }, spec: { version: '3.6.16', storage: { medium: 'Memory' } } };
-  const created = await server.request('POST', CLUSTERS, inMemory);
-  assert.equal(created.code, 201, created.body.message);
-  const deadline = performance.now() + 60_000;
-  while ((await server.request('DELETE', `${CLUSTERS}/probe?dryRun=All`, undefined, USER)).warnings === '') {
-    assert.ok(performance.now() < deadline, 'the policy takes effect');
-    await pause(200);
-  }
+  await applyPolicies(server, 'runtime/size-policy.yaml', 'runtime/deletion-policy.yaml');
 });
 after(async () => {
   await server[Symbol.asyncDispose]();

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { API_VERSION } from '../../api/names.ts';
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
+import { applyPolicies } from './policy-waits.ts';
 
 const root = join(import.meta.dirname, '../..');
 const OBJECTS = `/apis/${API_VERSION}/namespaces/default`;
@@ -50,12 +50,7 @@ const assertRejected = (response: ApiResponse, expected: RegExp): void => {
 before(async () => {
   server = await startApiServer();
   await server.define(...(await definitions(root)));
-  await server.kubectl('apply', '-f', join(root, 'deploy/policy/guard.yaml'));
-  const deadline = performance.now() + 60_000;
-  while ((await create('etcdmembers', member())).code === 201) {
-    assert.ok(performance.now() < deadline, 'the policy takes effect');
-    await pause(50);
-  }
+  await applyPolicies(server, 'policy/guard.yaml');
 });
 after(async () => {
   await server[Symbol.asyncDispose]();

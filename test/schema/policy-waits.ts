@@ -1,6 +1,7 @@
 /** Waits for admission policies to take effect. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ApiResponse, ApiServer } from './apiserver.ts';
 
@@ -45,4 +46,13 @@ export const waitUntilCompiled = async (server: ApiServer): Promise<void> => {
   });
   const probe = { metadata, template: { spec: { containers: [{ name: 'probe', image: 'probe' }] } } };
   await waitForRejection(() => server.request('POST', '/api/v1/namespaces/default/podtemplates?dryRun=All', probe));
+};
+
+/**
+ * Applies these files of `deploy/` and waits until all of their policies are in effect. One rejected request would not
+ * show that, because the API server reloads policies once a second, possibly while kubectl is still applying them.
+ */
+export const applyPolicies = async (server: ApiServer, ...files: string[]): Promise<void> => {
+  await server.kubectl('apply', ...files.flatMap((file) => ['-f', join(import.meta.dirname, '../../deploy', file)]));
+  await waitUntilCompiled(server);
 };

@@ -23,7 +23,7 @@ import { randomFrom } from '../random.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 import { FIELDS, SETTINGS, store } from './policy-values.ts';
-import { waitForRejection, waitUntilCompiled } from './policy-waits.ts';
+import { applyPolicies, waitForRejection } from './policy-waits.ts';
 
 const root = join(import.meta.dirname, '../..');
 const POLICIES = `/apis/${API_VERSION}/etcdpolicies`;
@@ -70,8 +70,7 @@ const enforce = async (...policies: EtcdPolicy[]): Promise<void> => {
 before(async () => {
   server = await startApiServer();
   await server.define(...(await definitions(root)));
-  await server.kubectl('apply', '-f', join(root, 'deploy/policy/admission.gen.yaml'));
-  await waitUntilCompiled(server);
+  await applyPolicies(server, 'policy/admission.gen.yaml');
 });
 after(async () => {
   await server[Symbol.asyncDispose]();

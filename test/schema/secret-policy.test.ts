@@ -1,12 +1,11 @@
 /** Tests against a real API server which Secrets the admission policy lets the controller write. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { inUseSecret } from '../../runtime/core/certificates/in-use-secret.ts';
 import { planSecretWrite } from '../../runtime/core/users/secret.ts';
 import { userFixture } from '../../runtime/core/users/user.fixture.ts';
 import { type ApiServer, startApiServer } from './apiserver.ts';
+import { applyPolicies } from './policy-waits.ts';
 
 const SECRETS = '/api/v1/namespaces/default/secrets';
 const RUNTIME = 'system:serviceaccount:etcd-operator-system:etcd-operator-runtime';
@@ -45,13 +44,7 @@ const patch = (name: string, object: object, as = RUNTIME) => server.request('PA
 
 before(async () => {
   server = await startApiServer();
-  await server.kubectl('apply', '-f', join(import.meta.dirname, '../../deploy/runtime/secret-policy.yaml'));
-  // A new policy takes a moment to take effect.
-  const deadline = performance.now() + 60_000;
-  while ((await create(otherSecret())).code === 201) {
-    assert.ok(performance.now() < deadline, 'the policy takes effect');
-    await pause(200);
-  }
+  await applyPolicies(server, 'runtime/secret-policy.yaml');
 });
 after(async () => {
   await server[Symbol.asyncDispose]();
