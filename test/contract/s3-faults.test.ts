@@ -4,8 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
+import { Readable } from 'node:stream';
 import { after, afterEach, describe, test } from 'node:test';
 import {
+  AbortMultipartUploadCommand,
   CreateMultipartUploadCommand,
   ListMultipartUploadsCommand,
   ListPartsCommand,
@@ -122,6 +124,7 @@ describe('an upload with faults', () => {
     ['some 503s', firstTimes('UploadPart', 3, { respondWith: 503, code: 'SlowDown' })],
     ['a connection closed in the middle of a part', firstTimes('UploadPart', 1, { cutRequestAfter: 2 * MIB })],
     ['a part that gets no response', firstTimes('UploadPart', 1, { stallAfter: 0 })],
+    ['a lost response to creating the upload', firstTimes('CreateUpload', 1, { cutResponseAfter: 0 })],
     ['a slow store', always('UploadPart', { bytesPerSecond: 6 * MIB })],
     ['a store that denies listing uploads', always('ListUploads', { respondWith: 403, code: 'AccessDenied' })],
     ['a store that denies listing objects', always('ListObjects', { respondWith: 403, code: 'AccessDenied' })],
@@ -206,6 +209,25 @@ test('an upload removes the parts left by a killed upload of the same object, an
   const { Uploads = [] } = await admin.send(new ListMultipartUploadsCommand({ Bucket: bucket, Prefix: 'k/' }));
   assert.deepEqual(Uploads.map(({ Key }) => Key).sort(), ['k/one.db.more', 'k/two.db']);
   admin.destroy();
+});
+
+test('an upload removes a part that the server wrote after an earlier upload was aborted', async () => {
+  const object = { Bucket: bucket, Key: 'late/one.db' };
+  const { UploadId } = await s3.admin.send(new CreateMultipartUploadCommand(object));
+  async function* abortedMidway(): AsyncGenerator<Uint8Array> {
+    // This is more than the sockets buffer, so the server has accepted the request before the abort.
+    yield* inChunks(Buffer.concat([large, large]));
+    await s3.admin.send(new AbortMultipartUploadCommand({ ...object, UploadId }));
+    yield* inChunks(large);
+  }
+  const Body = Readable.from(abortedMidway(), { objectMode: false });
+  await s3.admin.send(new UploadPartCommand({ ...object, UploadId, PartNumber: 1, Body, ContentLength: 3 * LARGE }));
+  assert.equal((await storedState(object.Key)).parts, 0, 'versitygw lists the part only once another upload begins');
+
+  const store = open({ silenceMs: 10_000 });
+  await store.put(object.Key, inChunks(large), { owner: 'a' });
+  store.close();
+  assert.deepEqual(await storedState(object.Key), { whole: true, parts: 0 });
 });
 
 test('an upload aborts an older running upload of the same object, and only the newer one is stored', async () => {

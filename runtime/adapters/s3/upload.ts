@@ -135,15 +135,19 @@ const sendAll = async (upload: Upload, body: AsyncIterable<Uint8Array>, size: nu
 };
 
 /** No part may still be in flight, because one that arrives after the abort would remain in the bucket. */
-const cleanUp = async ({ bucket, object, id: starting }: Upload): Promise<void> => {
+const abort = async ({ bucket, object, id: starting }: Upload): Promise<void> => {
   const id = await starting?.catch(() => undefined);
-  if (id !== undefined) {
-    const abort = new AbortMultipartUploadCommand({ ...object, UploadId: id });
-    await bucket.client.send(abort, { abortSignal: AbortSignal.timeout(CLEAN_UP_MS) }).catch(() => undefined);
-  }
-  // List uploads again, because the upload ID is unknown if CreateMultipartUpload was interrupted.
-  await abortIncompleteUploads(bucket, object.Key, { signal: AbortSignal.timeout(CLEAN_UP_MS) }).catch(() => undefined);
+  if (id === undefined) return;
+  const command = new AbortMultipartUploadCommand({ ...object, UploadId: id });
+  await bucket.client.send(command, { abortSignal: AbortSignal.timeout(CLEAN_UP_MS) }).catch(() => undefined);
 };
+
+/**
+ * Needed after a successful upload too. A CreateMultipartUpload whose response was lost leaves an upload with an unknown
+ * ID, and the server may have finished writing a part of an earlier attempt after that was aborted.
+ */
+const abortLeftovers = ({ bucket, object }: Upload): Promise<void> =>
+  abortIncompleteUploads(bucket, object.Key, { signal: AbortSignal.timeout(CLEAN_UP_MS) }).catch(() => undefined);
 
 export const storeObject = async (
   bucket: Bucket,
@@ -158,7 +162,9 @@ export const storeObject = async (
   try {
     await sendAll(upload, body, partBytes(expectedBytes));
   } catch (error) {
-    await cleanUp(upload);
+    await abort(upload);
     throw error;
+  } finally {
+    if (upload.id !== undefined) await abortLeftovers(upload);
   }
 };
