@@ -81,7 +81,7 @@ const untilBack = (ns: TestNamespace, replicas: number, deadlineMs: number) =>
         status?.members === `${replicas}/${replicas}`;
       return stalled !== undefined && isWhole ? stalled : notYet(JSON.stringify(status?.decision));
     },
-    { deadlineMs, everyMs: 2_000 },
+    { deadlineMs, strict: true, everyMs: 2_000 },
   );
 
 /** Deletes a member's Pod as soon as the operator has reacted to the commit. */

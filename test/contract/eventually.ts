@@ -1,16 +1,17 @@
 /** Polling for changes that etcd does not signal. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { startTimeout } from '../timeout.ts';
 
 const TIMEOUT_MS = 20_000;
 
 /** Retries the callback until it stops throwing, and returns its result. */
 export const eventually = async <T>(check: () => Promise<T>, withinMs = TIMEOUT_MS): Promise<T> => {
-  const deadline = Date.now() + withinMs;
+  const hasExpired = startTimeout(withinMs);
   for (;;) {
     try {
       return await check();
     } catch (failure) {
-      if (Date.now() > deadline) throw failure;
+      if (hasExpired()) throw failure;
       await delay(25);
     }
   }

@@ -1,9 +1,12 @@
 /** Polling helpers for asynchronous changes in the cluster. */
 import { setTimeout as pause } from 'node:timers/promises';
+import { startTimeout } from '../timeout.ts';
 
 export type WaitOptions = {
-  /** Timeout in milliseconds. Defaults to one minute. */
+  /** Timeout in milliseconds, which is extended while the machine is overloaded. Defaults to one minute. */
   readonly deadlineMs?: number;
+  /** Never extends the timeout. For waits that would also succeed without the tested behaviour, only later. */
+  readonly strict?: true;
   /** Polling interval. By default it doubles after three seconds, because polling takes CPU time from the cluster. */
   readonly everyMs?: number;
 };
@@ -26,19 +29,17 @@ export const eventually = async <T>(
   probe: () => Promise<T> | T,
   options: WaitOptions = {},
 ): Promise<T> => {
-  const { deadlineMs = 60_000, everyMs } = options;
+  const { deadlineMs = 60_000, everyMs, strict } = options;
   const began = performance.now();
-  const deadline = began + deadlineMs;
+  const hasExpired = strict ? startTimeout(deadlineMs, () => 1) : startTimeout(deadlineMs);
   for (;;) {
     try {
       return await probe();
     } catch (error) {
-      if (performance.now() > deadline) {
+      if (hasExpired()) {
+        const seconds = Math.round((performance.now() - began) / 1_000);
         const why = error instanceof Error ? error.message : String(error);
-        throw new Error(
-          `timed out after ${Math.round(deadlineMs / 1000)} s waiting until ${what}; last error: ${why}`,
-          { cause: error },
-        );
+        throw new Error(`timed out after ${seconds} s waiting until ${what}; last error: ${why}`, { cause: error });
       }
     }
     await pause(everyMs ?? (performance.now() - began < 3_000 ? 250 : 500));

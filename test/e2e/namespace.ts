@@ -15,6 +15,7 @@ import {
   type Stored,
 } from '../../runtime/ports/kube.ts';
 import { type Cluster, CommandFailed, connect } from '../cluster/cluster.ts';
+import { startTimeout } from '../timeout.ts';
 import { eventually, notYet } from './eventually.ts';
 import { runtimeLog } from './runtime.ts';
 
@@ -103,7 +104,7 @@ const API_SERVER_STARTUP_MS = 60_000;
 
 /** Retries while the API server is starting, since an earlier test may have restarted it. */
 export const retryDuringStartup = async (apply: () => Promise<unknown>): Promise<void> => {
-  const deadline = performance.now() + API_SERVER_STARTUP_MS;
+  const hasExpired = startTimeout(API_SERVER_STARTUP_MS);
   for (;;) {
     try {
       await apply();
@@ -112,7 +113,7 @@ export const retryDuringStartup = async (apply: () => Promise<unknown>): Promise
       const isStarting =
         error instanceof Error &&
         /failed to find resource referenced by paramKind|cannot find RESTMapping/.test(error.message);
-      if (!isStarting || performance.now() > deadline) throw error;
+      if (!isStarting || hasExpired()) throw error;
       await pause(500);
     }
   }

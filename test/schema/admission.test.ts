@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { eventually } from '../e2e/eventually.ts';
+import { startTimeout } from '../timeout.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { type Definition, definitions } from './definitions.ts';
 import { external, invalidTlsChanges, invalidTlsSpecs, tlsChanges, validTlsSpecs } from './tls-specs.ts';
@@ -963,8 +964,8 @@ describe('EtcdMembers and EtcdQuorums', () => {
     const foreign = { ...member({}), spec };
     // A CRD change takes a moment to take effect.
     const waitUntil = async (done: () => Promise<boolean>): Promise<void> => {
-      const deadline = performance.now() + 30_000;
-      while (!(await done())) assert.ok(performance.now() < deadline, 'the CRD change takes effect');
+      const hasExpired = startTimeout(30_000);
+      while (!(await done())) assert.ok(!hasExpired(), 'the CRD change takes effect');
     };
     await waitUntil(async () => (await server.request('POST', `${API}/etcdmembers`, foreign)).code === 201);
     await replaceSchema(ours);

@@ -18,6 +18,7 @@ import { binaryPath, ensureBuilds, ensureEtcd, kubernetesBuild } from '../../scr
 import { run } from '../../scripts/lib/command.ts';
 import { requestedKubernetes, versions } from '../../scripts/lib/versions.ts';
 import { freePorts } from '../free-ports.ts';
+import { startTimeout } from '../timeout.ts';
 import type { Definition } from './definitions.ts';
 
 const START_DEADLINE_MS = 60_000;
@@ -213,16 +214,16 @@ export const startDedicatedServer = async (
         outgoing.end(text);
       });
 
-    const deadline = performance.now() + START_DEADLINE_MS;
+    const hasExpired = startTimeout(START_DEADLINE_MS);
     const certificate = join(certificates, 'apiserver.crt');
     for (let ready = false; !ready; ) {
-      const late = performance.now() > deadline;
+      const late = hasExpired();
       for (const [index, name] of ['etcd', 'kube-apiserver'].entries()) {
         const child = children[index];
         const exited = child !== undefined && (child.exitCode !== null || child.signalCode !== null);
         if (!exited && !(late && name === 'kube-apiserver')) continue;
         const log = (await readFile(join(directory, `${name}.log`), 'utf8')).trimEnd().split('\n').slice(-8).join('\n');
-        throw new Error(`${name} ${exited ? 'exited' : 'was not ready within a minute'}:\n${log}`);
+        throw new Error(`${name} ${exited ? 'exited' : 'did not become ready'}:\n${log}`);
       }
       const ca = await readFile(certificate, 'utf8').catch(() => undefined);
       if (ca !== undefined && ca !== '') {
@@ -304,9 +305,9 @@ export const startDedicatedServer = async (
         await Promise.all(definitions.map(create));
       },
       published: async (path) => {
-        const until = performance.now() + REQUEST_DEADLINE_MS;
+        const hasExpired = startTimeout(REQUEST_DEADLINE_MS);
         while ((await send('GET', `/openapi/v3${path}`)).code !== 200) {
-          if (performance.now() > until) throw new Error(`${path} is not in OpenAPI`);
+          if (hasExpired()) throw new Error(`${path} is not in OpenAPI`);
           await pause(50);
         }
       },

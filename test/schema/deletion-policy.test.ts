@@ -5,6 +5,7 @@ import { after, before, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ANNOTATIONS, API_VERSION, LAST_SNAPSHOT_FINALIZER } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { startTimeout } from '../timeout.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { convertXrd } from './definitions.ts';
 import { applyPolicies } from './policy-waits.ts';
@@ -177,9 +178,9 @@ test('the policy does not block the deletion of a namespace', async () => {
   assert.equal((await server.request('DELETE', `${there}/c`, {}, USER)).code, 422);
   assert.equal((await server.request('DELETE', namespace)).code, 200);
   // The policy reads the namespace from a watch cache, so it sees the new state after a short delay.
-  const deadline = performance.now() + 30_000;
+  const hasExpired = startTimeout(30_000);
   while ((await server.request('DELETE', `${there}/c`, {}, USER)).code !== 200) {
-    assert.ok(performance.now() < deadline, 'the policy allows the deletion');
+    assert.ok(!hasExpired(), 'the policy allows the deletion');
     await pause(100);
   }
 });

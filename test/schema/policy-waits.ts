@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { startTimeout } from '../timeout.ts';
 import type { ApiResponse, ApiServer } from './apiserver.ts';
 
 /**
@@ -10,14 +11,11 @@ import type { ApiResponse, ApiServer } from './apiserver.ts';
  * take effect.
  */
 export const waitForRejection = async (request: () => Promise<ApiResponse>): Promise<ApiResponse> => {
-  const deadline = performance.now() + 60_000;
+  const hasExpired = startTimeout(60_000);
   for (;;) {
     const response = await request();
     if (response.code === 403) return response;
-    assert.ok(
-      performance.now() < deadline,
-      `the tenant policy rejects the request: ${response.code} ${response.body.message}`,
-    );
+    assert.ok(!hasExpired(), `the tenant policy rejects the request: ${response.code} ${response.body.message}`);
     await pause(20);
   }
 };

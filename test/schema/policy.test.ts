@@ -20,6 +20,7 @@ import { policy } from '../../functions/policy/policy.fixture.ts';
 import { findViolations } from '../../functions/policy/violations.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { randomFrom } from '../random.ts';
+import { startTimeout } from '../timeout.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 import { FIELDS, SETTINGS, store } from './policy-values.ts';
@@ -53,16 +54,16 @@ const enforce = async (...policies: EtcdPolicy[]): Promise<void> => {
     const created = await server.request('POST', POLICIES, each);
     assert.equal(created.code, 201, created.body.message);
   }
-  const deadline = performance.now() + 60_000;
+  const hasExpired = startTimeout(60_000);
   for (;;) {
     const { body } = await dryRunCreate(etcdCluster({ priorityClassName: 'x' }));
     if (String(body.message).includes(`(allowed: ${marker})`)) break;
-    assert.ok(performance.now() < deadline, `the policy takes effect: ${body.message}`);
+    assert.ok(!hasExpired(), `the policy takes effect: ${body.message}`);
     await pause(20);
   }
   await server.request('DELETE', `${POLICIES}/probe`);
   while ((await dryRunCreate(etcdCluster({ priorityClassName: 'x' }))).body.message?.includes(marker)) {
-    assert.ok(performance.now() < deadline, 'the API server drops the policy');
+    assert.ok(!hasExpired(), 'the API server drops the policy');
     await pause(20);
   }
 };

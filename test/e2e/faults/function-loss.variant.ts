@@ -69,7 +69,7 @@ test(
       const began = performance.now();
       await editSpec();
       // Crossplane gives up on a call after two minutes, and TCP on the connection after about fifteen.
-      await ready(ns, 'demo', { deadlineMs: 330_000 });
+      await ready(ns, 'demo', { deadlineMs: 330_000, strict: true });
       t.diagnostic(`the change was applied ${Math.round(performance.now() - began)} ms after the node was lost`);
     } finally {
       await faults.healLink(node);

@@ -38,7 +38,7 @@ const waitForReplacement = (ns: TestNamespace, name: string, old: string, member
     },
     // If a DNS server ran on the lost node, half of all lookups fail until its Pod is deleted. The new member exits if
     // it cannot resolve its peers, and the kubelet restarts it with backoff.
-    { deadlineMs: 300_000 },
+    { deadlineMs: 300_000, strict: true },
   );
 
 describe('a powered-off node', { skip: cluster.faults === undefined ? 'needs the local cluster' : false }, () => {

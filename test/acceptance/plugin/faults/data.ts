@@ -200,7 +200,7 @@ export const briefDataFaults: Faults = {
     // A second repair attempt would start only after a minute.
     const isRepaired = async () =>
       assert.equal(await read(ns, await addressOf(ns, member), member), markerValue(member));
-    await eventually('the first repair has succeeded', isRepaired, { deadlineMs: 45_000 });
+    await eventually('the first repair has succeeded', isRepaired, { deadlineMs: 45_000, strict: true });
     await ready(ns, 'demo');
   },
 };
