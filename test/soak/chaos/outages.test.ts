@@ -9,8 +9,10 @@ const power = fault('power-off', { nodes: ['n1'] });
 const kill = fault('kill-etcd', { pod: 'b', to: 900 });
 const healed = fault('cut-link', { nodes: ['n2', 'n3'], from: -28_000, to: 0 });
 const slow = fault('slow-disk', { pod: 'b' });
+const hang = fault('hang-disk', { pod: 'b' });
 const api = fault('stop-api-server');
 const FAULTS: Cause = 'lost majority (faults alone)';
+const SILENT: Cause = 'clients on a silent member';
 const OPERATOR: Cause = 'lost majority (operator step contributed)';
 
 /** Writes stop after the first second. Each phase is a sample and its length in seconds. Another leader has a new term. */
@@ -44,6 +46,17 @@ const cases: Record<string, [Cause, ...Parameters<typeof classify>]> = {
   'a slow follower that nobody waits for': ['unexplained', [slow], WHOLE, [WHOLE, 2]],
   'a disk that is fast again': ['unexplained', [{ ...slow, from: 0, to: 500 }], 'a1 b2* c3', ['a1 b2* c3', 2]],
   'a long wait for a slow disk': ['unexplained', [slow], 'a1 b2* c3', ['a1 b2* c3', 9]],
+  'a follower whose disk hangs': [SILENT, [hang], WHOLE, ['a1* b2- c3', 2]],
+  'a frozen follower': [SILENT, [fault('freeze-etcd', { pod: 'b' })], WHOLE, ['a1* b2- c3', 2]],
+  'a follower without power': [SILENT, [{ ...power, nodes: ['n2'] }], WHOLE, ['a1* b2- c3', 2]],
+  'an unplugged follower': [SILENT, [fault('unplug', { nodes: ['n2'] })], WHOLE, ['a1* b2- c3', 2]],
+  'a partitioned follower': [SILENT, [fault('partition', { nodes: ['n2', 'n1', 'n3'] })], WHOLE, [WHOLE, 2]],
+  'a follower cut off from the leader': [SILENT, [fault('cut-link', { nodes: ['n1', 'n2'] })], WHOLE, [WHOLE, 2]],
+  'a long wait for a silent follower': ['unexplained', [hang], WHOLE, ['a1* b2- c3', 4]],
+  'a follower that went silent earlier': ['unexplained', [{ ...hang, from: -5_000 }], 'a1* b2- c3', ['a1* b2- c3', 2]],
+  'a follower that goes silent later': ['unexplained', [{ ...hang, from: 2_500 }], WHOLE, [WHOLE, 2]],
+  'a disk that did not hang': ['unexplained', [{ ...hang, outcome: 'skipped' }], WHOLE, [WHOLE, 2]],
+  'a node without voters that loses power': ['unexplained', [power], 'a2* b2 c3', ['a2* b2 c3', 2]],
   'a member that died by itself': ['unexplained', [power], WHOLE, ['a1- b2- c3', 9]],
   'a skipped fault': ['unexplained', [power, { ...kill, outcome: 'skipped' }], WHOLE, ['a1- b2- c3', 9]],
   'members that stay down': ['unexplained', [power, kill], WHOLE, ['a1- b2- c3', 130]],

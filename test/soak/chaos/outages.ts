@@ -2,6 +2,7 @@
 import { type Availability, assessSample, type Evidence } from './availability.ts';
 import { isAcknowledgedWrite } from './history.ts';
 import type { Recording, Sample } from './records.ts';
+import type { ActionKind } from './schedule.ts';
 
 /** The clients' deadline. A shorter gap is latency. */
 export const MIN_OUTAGE_MS = 1_000;
@@ -15,6 +16,10 @@ const MAX_RECONNECT_MS = { election: 3_000, lostMajority: 10_000 };
 const INFORMER_BACKOFF_MS = 60_000;
 /** Samples are requests too, so one that is slow during an election can look like a lost majority. */
 const MAX_UNKNOWN_MS = 1_000;
+/** These faults can leave a member's connections open while it completes no request. */
+const SILENCING: readonly ActionKind[] = ['freeze-etcd', 'hang-disk', 'power-off', 'unplug', 'partition', 'cut-link'];
+/** A fault's record has the time at which its injection began. Powering off a node takes the longest. */
+const MAX_INJECTION_MS = 3_000;
 
 type Period = { readonly from: number; readonly to: number };
 export type Phase = Period & { readonly state: Availability; readonly sample: Sample };
@@ -24,6 +29,7 @@ export type Cause =
   | 'lost majority (prolonged by an API server outage)'
   | 'leader election'
   | 'slow disk'
+  | 'clients on a silent member'
   | 'unexplained';
 export type Outage = Period & { readonly cause: Cause; readonly phases: readonly Phase[] };
 
@@ -69,6 +75,25 @@ const awaitsSlowDisk = ({ state, sample: { at, members, voters } }: Phase, actio
   return state === 'leader with a majority' && !canCommit;
 };
 
+/**
+ * All writers may be connected to one member, for example because it was recently the only endpoint. If it goes silent,
+ * they wait for their deadline before they reconnect. This can only happen when the fault begins.
+ */
+const awaitsSilentMember = ({ state, from, sample }: Phase, actions: Evidence['actions']): boolean => {
+  const voters = sample.members.filter(({ pod }) => sample.voters.includes(pod));
+  return (
+    state === 'leader with a majority' &&
+    actions.some(
+      (fault) =>
+        SILENCING.includes(fault.kind) &&
+        fault.outcome === 'applied' &&
+        fault.from >= from - MAX_INJECTION_MS &&
+        fault.from <= from + MIN_OUTAGE_MS &&
+        voters.some(({ pod, node }) => fault.pod === pod || fault.nodes?.includes(node)),
+    )
+  );
+};
+
 const classify = (period: Period, phases: readonly Phase[], { samples, actions }: Evidence): Cause => {
   const has = (state: Availability): boolean => phases.some((phase) => phase.state === state);
   const hasContributed = has('majority lost to faults and an operator step');
@@ -101,7 +126,10 @@ const classify = (period: Period, phases: readonly Phase[], { samples, actions }
     return hasContributed ? 'lost majority (operator step contributed)' : 'lost majority (faults alone)';
   if (hasNewTerm(period, samples) && period.to - period.from <= MAX_ELECTION_MS + MAX_RECONNECT_MS.election)
     return 'leader election';
-  return phases.length === 1 && phases.every((phase) => awaitsSlowDisk(phase, actions)) ? 'slow disk' : 'unexplained';
+  const [phase] = phases;
+  if (phase === undefined || phases.length > 1) return 'unexplained';
+  if (awaitsSlowDisk(phase, actions)) return 'slow disk';
+  return awaitsSilentMember(phase, actions) ? 'clients on a silent member' : 'unexplained';
 };
 
 export const findOutages = (recording: Evidence & Pick<Recording, 'history' | 'run'>): Outage[] =>
