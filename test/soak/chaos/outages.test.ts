@@ -9,7 +9,7 @@ const power = fault('power-off', { nodes: ['n1'] });
 const kill = fault('kill-etcd', { pod: 'b', to: 900 });
 const healed = fault('cut-link', { nodes: ['n2', 'n3'], from: -28_000, to: 0 });
 const slow = fault('slow-disk', { pod: 'b' });
-const hang = fault('hang-disk', { pod: 'b' });
+const hang = fault('hang-disk', { pod: 'b', uid: 'b' });
 const api = fault('stop-api-server');
 const FAULTS: Cause = 'lost majority (faults alone)';
 const SILENT: Cause = 'clients on a silent member';
@@ -57,6 +57,9 @@ const cases: Record<string, [Cause, ...Parameters<typeof classify>]> = {
   'a follower that goes silent later': ['unexplained', [{ ...hang, from: 2_500 }], WHOLE, [WHOLE, 2]],
   'a disk that did not hang': ['unexplained', [{ ...hang, outcome: 'skipped' }], WHOLE, [WHOLE, 2]],
   'a node without voters that loses power': ['unexplained', [power], 'a2* b2 c3', ['a2* b2 c3', 2]],
+  'a hung disk that the majority needs, on a member that responds': [FAULTS, [hang], 'a1* b2', ['a1* b2', 15]],
+  'a hung disk that works again': ['unexplained', [{ ...hang, to: 2_000 }], 'a1* b2', ['a1* b2', 15]],
+  'a hung disk of a former Pod': ['unexplained', [{ ...hang, uid: 'former' }], 'a1* b2', ['a1* b2', 15]],
   'a member that died by itself': ['unexplained', [power], WHOLE, ['a1- b2- c3', 9]],
   'a skipped fault': ['unexplained', [power, { ...kill, outcome: 'skipped' }], WHOLE, ['a1- b2- c3', 9]],
   'members that stay down': ['unexplained', [power, kill], WHOLE, ['a1- b2- c3', 130]],

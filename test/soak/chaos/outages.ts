@@ -132,12 +132,23 @@ const classify = (period: Period, phases: readonly Phase[], { samples, actions }
   return awaitsSilentMember(phase, actions) ? 'clients on a silent member' : 'unexplained';
 };
 
-export const findOutages = (recording: Evidence & Pick<Recording, 'history' | 'run'>): Outage[] =>
-  findGaps(
-    recording.history.filter(isAcknowledgedWrite).map((write) => write.return),
-    recording.run,
-    MIN_OUTAGE_MS,
-  ).map((period) => {
-    const phases = splitIntoPhases(period, recording);
-    return { ...period, phases, cause: classify(period, phases, recording) };
+/** A member whose disk hangs can neither vote nor commit, but may keep responding with its last status. */
+const discountHungMembers = (sample: Sample, actions: Evidence['actions']): Sample => {
+  const hung = actions.flatMap(({ kind, outcome, from, to, uid }) =>
+    kind === 'hang-disk' && outcome === 'applied' && from <= sample.at && sample.at <= to ? [uid] : [],
+  );
+  const members = sample.members.map(({ etcd, ...pod }) =>
+    etcd === undefined || hung.includes(pod.uid) ? pod : { ...pod, etcd },
+  );
+  return { ...sample, members };
+};
+
+export const findOutages = (recording: Evidence & Pick<Recording, 'history' | 'run'>): Outage[] => {
+  const { samples, actions, history, run } = recording;
+  const evidence = { ...recording, samples: samples.map((sample) => discountHungMembers(sample, actions)) };
+  const writeTimes = history.filter(isAcknowledgedWrite).map((write) => write.return);
+  return findGaps(writeTimes, run, MIN_OUTAGE_MS).map((period) => {
+    const phases = splitIntoPhases(period, evidence);
+    return { ...period, phases, cause: classify(period, phases, evidence) };
   });
+};
