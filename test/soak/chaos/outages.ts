@@ -65,11 +65,12 @@ const awaitsApiServer = (phase: Phase, actions: Evidence['actions']): boolean =>
       phase.to <= to + INFORMER_BACKOFF_MS,
   );
 
+const findActiveFaults = (actions: Evidence['actions'], kind: ActionKind, at: number): Evidence['actions'] =>
+  actions.filter((fault) => fault.kind === kind && fault.outcome === 'applied' && fault.from <= at && at <= fault.to);
+
 /** A write waits for the disks of the leader and of a majority. A slow member still responds to the samples at once. */
 const awaitsSlowDisk = ({ state, sample: { at, members, voters } }: Phase, actions: Evidence['actions']): boolean => {
-  const slow = actions.flatMap(({ kind, outcome, from, to, pod }) =>
-    kind === 'slow-disk' && outcome === 'applied' && from <= at && at <= to ? [pod] : [],
-  );
+  const slow = findActiveFaults(actions, 'slow-disk', at).map(({ pod }) => pod);
   const fast = members.flatMap(({ pod, etcd }) => (voters.includes(pod) && !slow.includes(pod) ? (etcd ?? []) : []));
   const canCommit = fast.length > voters.length / 2 && fast.some(({ id, leader }) => id === leader);
   return state === 'leader with a majority' && !canCommit;
@@ -134,9 +135,7 @@ const classify = (period: Period, phases: readonly Phase[], { samples, actions }
 
 /** A member whose disk hangs can neither vote nor commit, but may keep responding with its last status. */
 const discountHungMembers = (sample: Sample, actions: Evidence['actions']): Sample => {
-  const hung = actions.flatMap(({ kind, outcome, from, to, uid }) =>
-    kind === 'hang-disk' && outcome === 'applied' && from <= sample.at && sample.at <= to ? [uid] : [],
-  );
+  const hung = findActiveFaults(actions, 'hang-disk', sample.at).map(({ uid }) => uid);
   const members = sample.members.map(({ etcd, ...pod }) =>
     etcd === undefined || hung.includes(pod.uid) ? pod : { ...pod, etcd },
   );
