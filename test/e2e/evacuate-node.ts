@@ -1,8 +1,10 @@
 /** Prepares a node that a test can stop without affecting system Pods. */
+
 import type { Node } from 'kubernetes-types/core/v1.js';
 import { resources } from '../../runtime/ports/kube.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
 import type { NodeName } from '../cluster/cluster.ts';
+import { whileCordoned } from './cordon.ts';
 import { eventually, notYet } from './eventually.ts';
 import type { Connection } from './namespace.ts';
 
@@ -24,8 +26,7 @@ export const evacuateNode = async (
   for (const { spec } of await system()) counts.set(spec?.nodeName ?? '', (counts.get(spec?.nodeName ?? '') ?? 0) + 1);
   for (const name of alreadyEvacuated) counts.delete(name);
   const [[node] = ['']] = [...counts].sort(([, few], [, many]) => few - many);
-  await cluster.kubectl(['cordon', node, ...alreadyEvacuated]);
-  try {
+  await whileCordoned(cluster, [node, ...alreadyEvacuated], async () => {
     for (const { metadata, spec } of await system()) {
       if (spec?.nodeName !== node) continue;
       await kube.delete({ resource: resources.pods, namespace: metadata.namespace ?? '', name: metadata.name });
@@ -41,9 +42,7 @@ export const evacuateNode = async (
       },
       { deadlineMs: 120_000 },
     );
-  } finally {
-    await cluster.kubectl(['uncordon', node, ...alreadyEvacuated]);
-  }
+  });
   return node as NodeName;
 };
 

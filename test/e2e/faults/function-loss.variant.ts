@@ -1,10 +1,12 @@
 /** A node with a Pod of the function is disconnected, so Crossplane's connection to that Pod is never closed. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { functionName } from '../../../scripts/release/names.ts';
 import { type NodeName, nodeNames } from '../../cluster/layout.ts';
+import { whileCordoned } from '../cordon.ts';
 import { edit, etcdCluster, inMemory, ready } from '../etcd-cluster.ts';
 import { evacuateNode, waitForNode } from '../evacuate-node.ts';
 import { eventually, notYet } from '../eventually.ts';
@@ -24,16 +26,13 @@ const moveFunctionPod = async (node: NodeName): Promise<string> => {
   const others = nodeNames.filter((name) => name !== node);
   const [moved] = await functionPods();
   assert.ok(moved);
-  await cluster.kubectl(['cordon', ...others]);
-  try {
+  return whileCordoned(cluster, others, async () => {
     await kube.delete({ resource: resources.pods, namespace: NAMESPACE, name: moved.metadata.name });
-    return await eventually(`a Pod of the function is on ${node}`, async () => {
+    return eventually(`a Pod of the function is on ${node}`, async () => {
       const pod = (await functionPods()).find(({ spec }) => spec?.nodeName === node);
       return pod?.metadata.name ?? notYet('none is scheduled there');
     });
-  } finally {
-    await cluster.kubectl(['uncordon', ...others]);
-  }
+  });
 };
 
 test(

@@ -3,6 +3,7 @@
  * would restart a killed container with backoff. This test bootstraps clusters in one round, and `npm run soak --
  * kills` in many.
  */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -10,8 +11,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
+import { nodeNames } from '../../cluster/layout.ts';
 import { formatTrace, startOtlpReceiver } from '../../otlp/receiver.ts';
 import { assertNoOutage, writer } from '../client.ts';
+import { whileCordoned } from '../cordon.ts';
 import {
   etcdCluster,
   getCluster,
@@ -213,6 +216,7 @@ describe('the controller', { skip }, () => {
       const directory = await mkdtemp(join(tmpdir(), 'etcd-operator-e2e-'));
       const receiver = await startOtlpReceiver();
       const parent = { traceId: randomBytes(16).toString('hex'), spanId: randomBytes(8).toString('hex') };
+      const traced = () => receiver.spans.filter(({ traceId }) => traceId === parent.traceId);
       try {
         const kubeconfig = await runtimeKubeconfig(cluster, directory);
         await withoutRuntime(cluster, async () => {
@@ -229,18 +233,23 @@ describe('the controller', { skip }, () => {
               ...['annotate', 'etcdcluster/demo'],
               `etcd-operator.cozystack.io/traceparent=00-${parent.traceId}-${parent.spanId}-01`,
             ]);
-            await ns.kubectl(['scale', 'etcdcluster/demo', '--replicas=2']);
-            await eventually('the first spans have arrived', async () => {
-              if (!receiver.spans.some(({ traceId }) => traceId === parent.traceId)) notYet('none');
+            // The kill comes while the new Pod is pending. Just before the Pod is created, it would make the controller
+            // abandon the addition and start another. Later, it could lose the span of the promotion.
+            await whileCordoned(cluster, nodeNames, async () => {
+              await ns.kubectl(['scale', 'etcdcluster/demo', '--replicas=2']);
+              await eventually("the span of the Pod's creation has arrived", async () => {
+                const names = traced().map(({ name }) => name);
+                if (!names.includes('BringUp')) notYet(`spans: ${names.join(', ')}`);
+              });
+              await runtime.kill();
             });
-            await runtime.kill();
             await ready(ns, 'demo');
           } finally {
             // The controller flushes the remaining spans on shutdown.
             await runtime.stop();
           }
         });
-        const spans = receiver.spans.filter(({ traceId }) => traceId === parent.traceId);
+        const spans = traced();
         t.diagnostic(`\n${formatTrace(spans)}`);
         const roots = spans.filter(({ parentSpanId }) => parentSpanId === parent.spanId);
         assert.deepEqual(
@@ -251,7 +260,7 @@ describe('the controller', { skip }, () => {
           .filter(({ parentSpanId }) => parentSpanId === roots[0]?.spanId)
           .toSorted((a, b) => Number(a.startNs - b.startNs))
           .map(({ name }) => name);
-        const milestones = ['BeginOperation', 'Promote', 'EndOperation'];
+        const milestones = ['BeginOperation', 'BringUp', 'Promote', 'EndOperation'];
         assert.deepEqual(
           steps.filter((name) => milestones.includes(name)),
           milestones,

@@ -1,7 +1,9 @@
 /** Simulates the outage of a node that runs no system Pods. The node is restarted on disposal. */
+
 import assert from 'node:assert/strict';
 import type { NodeName } from '../../../cluster/cluster.ts';
 import { nodeNames } from '../../../cluster/layout.ts';
+import { whileCordoned } from '../../../e2e/cordon.ts';
 import { podsOf } from '../../../e2e/etcd-cluster.ts';
 import { evacuateNode, waitForNode } from '../../../e2e/evacuate-node.ts';
 import type { TestNamespace } from '../../../e2e/namespace.ts';
@@ -11,9 +13,9 @@ export type Outage = AsyncDisposable & {
   begin(loss?: 'programs' | 'power'): Promise<void>;
   end(): Promise<void>;
   /** While `body` runs, new Pods are scheduled only on this node. */
-  scheduleHere(body: () => Promise<unknown>): Promise<void>;
+  scheduleHere(body: () => Promise<unknown>): Promise<unknown>;
   /** While `body` runs, new Pods are scheduled only on other nodes. */
-  scheduleElsewhere(body: () => Promise<unknown>): Promise<void>;
+  scheduleElsewhere(body: () => Promise<unknown>): Promise<unknown>;
   /** The Pod of the cluster `demo` on this node. */
   pod(): Promise<string>;
 };
@@ -22,10 +24,7 @@ export const prepareOutage = async (ns: TestNamespace, ...excludedNodes: readonl
   const { cluster } = ns;
   const faults = cluster.faults ?? assert.fail('only the nodes of the local cluster can be stopped; unset KUBECONFIG');
   const node = await evacuateNode(ns, ...excludedNodes);
-  const withCordoned = (nodes: readonly string[]) => async (body: () => Promise<unknown>) => {
-    await cluster.kubectl(['cordon', ...nodes]);
-    await body().finally(() => cluster.kubectl(['uncordon', ...nodes]));
-  };
+  const others = nodeNames.filter((name) => name !== node);
   const end = async (): Promise<void> => {
     await faults.startNode(node);
     await waitForNode(ns, node);
@@ -34,8 +33,8 @@ export const prepareOutage = async (ns: TestNamespace, ...excludedNodes: readonl
     node,
     begin: (loss = 'power') => faults.stopNode(node, loss),
     end,
-    scheduleHere: withCordoned(nodeNames.filter((name) => name !== node)),
-    scheduleElsewhere: withCordoned([node]),
+    scheduleHere: (body) => whileCordoned(cluster, others, body),
+    scheduleElsewhere: (body) => whileCordoned(cluster, [node], body),
     pod: async () =>
       (await podsOf(ns, 'demo')).find(({ spec }) => spec?.nodeName === node)?.metadata.name ??
       assert.fail(`demo has no Pod on ${node}`),
