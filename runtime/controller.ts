@@ -62,7 +62,7 @@ export const startController = async (own: Process, shard: Shard): Promise<Contr
   >[];
 
   // Members must still be repaired if these CRDs are missing. Crossplane provides the first.
-  const requiredCaches = watches.filter((cache) => cache !== caches.claims && cache !== caches.policies);
+  const requiredCaches = watches.filter((cache) => cache !== caches.etcdClusters && cache !== caches.policies);
 
   const { ctx, secrets, userSecrets, storeSecrets, keySecrets, userCertificates, close } = await createDependencies(
     own,

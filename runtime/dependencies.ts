@@ -31,7 +31,7 @@ import { storeProxyOf } from './controllers/manager/flags.ts';
 import type { Metrics } from './controllers/manager/metrics.ts';
 import { readOwnImage } from './controllers/manager/own-image.ts';
 import { withPlatformIDs } from './controllers/manager/platform-ids.ts';
-import { createMemory } from './controllers/memory.ts';
+import { createProcessState } from './controllers/process-state.ts';
 import type { ReconcileContext } from './controllers/queues.ts';
 import { createRolloutLimit } from './controllers/rollout-limit.ts';
 import { createUserCertificates } from './controllers/users/certificates.ts';
@@ -122,7 +122,7 @@ export const createDependencies = async (
         { type, reason, message, action, essential, annotations: toAnnotations(details) },
       ),
     generateToken: () => Array.from({ length: 5 }, () => alphabet[randomInt(alphabet.length)]).join(''),
-    memory: createMemory(),
+    state: createProcessState(),
     alarmProbes: [createFreePagesProbe(clock.elapsed), createDataHashProbe(clock.elapsed)],
     hashCheck,
     nodeTimeouts: { nodeMs: options.nodePatience * 1_000, memoryNodeMs: options.memoryNodePatience * 1_000 },

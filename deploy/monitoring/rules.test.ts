@@ -40,7 +40,7 @@ test('each section of docs/alerts.md links to a runbook', async () => {
 test('the alerts use only operator metrics and labels that exist', async () => {
   const { registry } = createMetrics();
   createBackupMetrics(registry);
-  registerFleetMetrics(registry, { claims: { list: () => [] }, policies: { list: () => [] } });
+  registerFleetMetrics(registry, { etcdClusters: { list: () => [] }, policies: { list: () => [] } });
   registerArchiveMetrics(registry, new Map());
   for (const { alert, expr } of rules) {
     for (const [, name = '', filter = ''] of expr.matchAll(/(etcd_operator_\w+)(?:\{([^}]*)\})?/g)) {

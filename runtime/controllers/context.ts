@@ -28,7 +28,7 @@ import { resources } from '../ports/kube.ts';
 import type { Peers } from '../ports/peers.ts';
 import type { NamedSecrets } from '../ports/secrets.ts';
 import type { Tracing } from '../ports/tracing.ts';
-import type { Memory } from './memory.ts';
+import type { ProcessState } from './process-state.ts';
 
 /** An informer cache of one resource type, indexed by cluster. */
 export type Cache<T extends KubeObject> = {
@@ -269,7 +269,7 @@ type Features = {
 export type ControllerContext = Ports &
   Settings &
   Features & {
-    readonly memory: Memory;
+    readonly state: ProcessState;
     /** The trace ID of the change recorded in the EtcdQuorum. Set only during a reconcile. */
     readonly traceID?: string | undefined;
   };

@@ -26,15 +26,8 @@ import {
 } from './watches.ts';
 
 export type Queue =
-  | 'claims'
-  | 'clusters'
-  | 'statuses'
-  | 'restores'
-  | 'defrags'
-  | 'defragPolicies'
-  | 'snapshots'
-  | 'schedules'
-  | 'users';
+  // The EtcdClusters. The name is a label value of the queue metrics.
+  'claims' | 'clusters' | 'statuses' | 'restores' | 'defrags' | 'defragPolicies' | 'snapshots' | 'schedules' | 'users';
 type Kind = keyof Watches;
 type ObjectOf<K extends Kind> = Watches[K] extends WatchCache<infer T> ? T : never;
 
@@ -148,7 +141,7 @@ const clustersUsedFrom: MapFunc<Namespace> = ({ metadata }, { users }) =>
  * cluster with the same name.
  */
 const EVENT_HANDLERS: { readonly [K in Kind]: EventHandler<ObjectOf<K>> } = {
-  claims: { claims: ownKey, statuses: ownKey },
+  etcdClusters: { claims: ownKey, statuses: ownKey },
   quorums: {
     claims: ownKey,
     clusters: ownKey,
@@ -197,7 +190,7 @@ const EVENT_HANDLERS: { readonly [K in Kind]: EventHandler<ObjectOf<K>> } = {
 
 /** On becoming leader, the controller handles every existing object of these kinds as if it had just been created. */
 const INITIAL_SYNC_KINDS: readonly Kind[] = [
-  'claims',
+  'etcdClusters',
   'quorums',
   'members',
   'retainedVolumes',

@@ -8,7 +8,7 @@ import { changePassword, disableAuth, enableAuth, keepPassword, recordAuth } fro
 import type { ControllerContext } from './context.ts';
 import { defragmentOnRequest, recordDefrag } from './defragmentation/member.ts';
 import { setBudget } from './disruption-budget.ts';
-import { blockWrites, endSearch, startSearch, unblockWrites } from './histories/steps.ts';
+import { blockWrites, endSearch, startSearch, unblockWrites } from './lineage/steps.ts';
 import { abandonAttempt, clearAttempt, recordAttempt, recordClusterID } from './members/bootstrap.ts';
 import { removeFinalizers, teardown } from './members/deletion.ts';
 import { divertClients } from './members/divert.ts';

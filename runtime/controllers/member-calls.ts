@@ -37,7 +37,7 @@ export const verifiedClients = (stepCtx: StepContext, subjectID?: string): reado
   const { clusterState } = stepCtx.decision;
   const last = (id: string | undefined): number => (id === subjectID ? 2 : id === clusterState.leaderID ? 0 : 1);
   const verified = clusterState.occupied
-    .filter(({ pod, identity }) => pod?.ip !== undefined && !pod.deleting && identity.is === 'proven')
+    .filter(({ pod, identity }) => pod?.ip !== undefined && !pod.deleting && identity.is === 'verified')
     .map(({ pod, memberID }) => ({ memberID, place: pod }));
   const old = listedOldMembers(clusterState).map(({ id }) => ({
     memberID: id,
@@ -52,9 +52,9 @@ export const verifiedClients = (stepCtx: StepContext, subjectID?: string): reado
 
 const retryOutcome = (error: EtcdError): Outcome | undefined =>
   error.reason === 'LearnerNotReady'
-    ? { was: 'early', recheckMs: LEARNER_RETRY_MS, why: error.message }
+    ? { was: 'requeue', recheckMs: LEARNER_RETRY_MS, why: error.message }
     : error.reason === 'UnhealthyCluster' || error.reason === 'NotEnoughStarted' || error.retry === 'soon'
-      ? { was: 'early', recheckMs: UNHEALTHY_RETRY_MS, why: error.message }
+      ? { was: 'requeue', recheckMs: UNHEALTHY_RETRY_MS, why: error.message }
       : undefined;
 
 /**

@@ -9,10 +9,10 @@ import { readTlsSecret } from '../adapters/tls-secret.ts';
 import type { Stored } from '../ports/kube.ts';
 import { createEtcdClientFactory } from './certificates/client-factory.ts';
 import type { ControllerContext } from './context.ts';
-import { createMemory } from './memory.ts';
 import { unreadyOther } from './observe/pods.ts';
 import { observedSeed } from './observe/seed-pods.ts';
 import { observe } from './observe-cluster.ts';
+import { createProcessState } from './process-state.ts';
 import { templateHash } from './template-hash.ts';
 
 const spec = (more: Partial<EtcdMemberSpec> = {}): EtcdMemberSpec => ({
@@ -116,14 +116,14 @@ describe('observing a Pod', () => {
         nodes: { ...nothing, list: () => [], onChange: () => {} },
       },
       clock: { now: () => 0, after: () => () => undefined },
-      memory: createMemory(),
+      state: createProcessState(),
       alarmProbes: [],
     } as unknown as ControllerContext;
     const deleting = async (): Promise<boolean | undefined> =>
       (await observe(ctx, { namespace: 'default', name: 'demo' }, new AbortController().signal)).members[0]?.pods[0]
         ?.deleting;
     assert.equal(await deleting(), false);
-    ctx.memory.deleted.add('u1');
+    ctx.state.deleted.add('u1');
     assert.equal(await deleting(), true);
   });
 });

@@ -17,16 +17,16 @@ import { observedAuth, servingVoters } from './certificates/observed-auth.ts';
 import { withPresentedCertificates } from './certificates/presented-certificates.ts';
 import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoint } from './context.ts';
 import { observedDefrags } from './defragmentation/observe.ts';
-import { observeSearchPods } from './histories/search-pod.ts';
+import { observeSearchPods } from './lineage/search-pod.ts';
 import { observeForeign } from './members/foreign.ts';
 import { isEarlyVolume, isPlaceholder, observedEarly } from './members/observed-early-volumes.ts';
 import { observeRetainedVolumes } from './members/retained.ts';
 import { observeUnknownMembers } from './members/unknown-members.ts';
 import { observeUnlabelled } from './members/unlabelled.ts';
 import { observedBudget, observedMembers, observedQuorum, observedRestores } from './observe/cluster-objects.ts';
+import { observeCompaction } from './observe/compaction.ts';
 import { mustReadEtcdCluster, observeEtcdClusterAndNamespace } from './observe/etcd-cluster.ts';
 import { fetchMemberList, runAlarmProbes, withMetrics } from './observe/etcd-status.ts';
-import { observeHistory } from './observe/history.ts';
 import { observedImageChecks } from './observe/image-checks.ts';
 import { observeLatencies } from './observe/latencies.ts';
 import { isLocalVolume } from './observe/nodes.ts';
@@ -40,7 +40,7 @@ import { withOldPeers } from './takeover/old-peers.ts';
 
 /** Collects the information that a user needs to choose a recovery after quorum loss. */
 const observeRecoverySources = (
-  { caches, memory }: ControllerContext,
+  { caches, state }: ControllerContext,
   cluster: ClusterName,
 ): Pick<Observed, 'snapshots' | 'backups' | 'lastSeen'> => {
   const key = clusterKey(cluster);
@@ -50,7 +50,7 @@ const observeRecoverySources = (
       .byIndex(key)
       .map(({ spec }) => readLocation(spec.destination))
       .filter((location) => location.kind !== 'unclear'),
-    lastSeen: memory.lastSeen.get(key),
+    lastSeen: state.lastSeen.get(key),
   };
 };
 
@@ -129,7 +129,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     observeRetainedVolumes(ctx, cluster, quorum, signal),
     observePreviousVolumes(ctx, cluster, quorum, signal),
     observeLocalVolume(ctx, cluster, quorum?.status.voters ?? [], members, signal),
-    observeHistory(ctx, cluster, pods, signal),
+    observeCompaction(ctx, cluster, pods, signal),
     observeEtcdClusterAndNamespace(ctx, cluster, mustReadEtcdCluster({ members, quorum, budget, restores }), signal),
   ]);
 

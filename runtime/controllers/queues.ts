@@ -10,7 +10,7 @@ import { reconcileKeyRestore } from './key-restore.ts';
 import type { Metrics } from './manager/metrics.ts';
 import { createPolling } from './manager/polling.ts';
 import { createWorkQueue, type Work, type WorkOutcome, type WorkQueue } from './manager/work-queue.ts';
-import { forgetCluster } from './memory.ts';
+import { forgetCluster } from './process-state.ts';
 import { createReconciler } from './reconcile.ts';
 import { type RestoreContext, reconcileRestore } from './restore/restores.ts';
 import { reconcileLastSnapshot } from './snapshots/last-snapshots.ts';
@@ -86,7 +86,7 @@ const createClusterQueue = (ctx: ReconcileContext, metrics: Metrics, workers: nu
       if (isClusterDeleted(caches, cluster)) {
         reconciler.forget(cluster);
         polling.forget(key);
-        forgetCluster(ctx.memory, key);
+        forgetCluster(ctx.state, key);
         ctx.clientFactory.forget(cluster);
         if (caches.retainedVolumes.byIndex(key).length === 0) {
           queue.forget(key);
@@ -154,10 +154,10 @@ export const createQueues = (
   const reconcileUsers = createUserReconciler(ctx);
   const correctStatus = createStatusCorrector(ctx);
   return {
-    statuses: createQueue('statuses', 'status', caches.claims, (_, namespace, name, signal) =>
+    statuses: createQueue('statuses', 'status', caches.etcdClusters, (_, namespace, name, signal) =>
       correctStatus({ namespace, name }, signal),
     ),
-    claims: createQueue('claims', 'claim', caches.claims, reconcileLastSnapshot),
+    claims: createQueue('claims', 'claim', caches.etcdClusters, reconcileLastSnapshot),
     clusters: createClusterQueue(ctx, metrics, workers),
     restores: createQueue('restores', 'restore', caches.restores, (_, namespace, name, signal) => {
       const isOfKeys = caches.restores.get(namespace, name)?.spec.keys !== undefined;

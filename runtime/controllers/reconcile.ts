@@ -17,16 +17,16 @@ import { recordNamespace } from './certificates/copied-secrets.ts';
 import { createSecretOwnership } from './certificates/secret-owners.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from './context.ts';
 import { executeStep } from './execute.ts';
-import { incarnationKey } from './memory.ts';
 import { observe } from './observe-cluster.ts';
 import { preflight } from './preflight.ts';
+import { incarnationKey } from './process-state.ts';
 import { errorType, withCallSpans } from './tracing/call-spans.ts';
 import { type ChangeEnd, createChangeTracer } from './tracing/change-trace.ts';
 import {
   clusterReference,
   STALE_READ_ERRORS,
   STALE_READ_REQUEUE_MS,
-  type StatusHistory,
+  type StatusState,
   updateStatus,
 } from './update-status.ts';
 import type { Outcome } from './writes.ts';
@@ -56,7 +56,7 @@ const BRIEF_WAIT_MS = 2_000;
 const RULE_FAILURE_TTL_MS = 60_000;
 
 /** The in-memory state that is kept between reconciles of a cluster. */
-type ReconcileHistory = StatusHistory & {
+type ReconcileState = StatusState & {
   lastStep: string;
   repeats: number;
   leader: string | undefined;
@@ -71,7 +71,7 @@ type PlannedReconcile = {
   /** Records each write as a span in the reconcile's trace. */
   readonly ctx: ControllerContext;
   readonly decision: Decision;
-  readonly history: ReconcileHistory;
+  readonly state: ReconcileState;
   readonly signal: AbortSignal;
   /** The fields added to every log line. */
   readonly fields: object;
@@ -91,22 +91,22 @@ const reasonOf = (step: Step): Reason | undefined => ('reason' in step ? step.re
 const trackRevisions = (ctx: ControllerContext, { clusterState }: Decision): void => {
   const { observed } = clusterState;
   for (const { pod, identity } of clusterState.occupied) {
-    if (pod?.etcd.known !== true || identity.is !== 'proven') continue;
+    if (pod?.etcd.known !== true || identity.is !== 'verified') continue;
     const { revision, clusterId } = pod.etcd.value;
     const incarnation = incarnationKey(observed.namespace, pod.name);
-    if (revision > (ctx.memory.revisions.get(incarnation) ?? 0n)) ctx.memory.revisions.set(incarnation, revision);
+    if (revision > (ctx.state.revisions.get(incarnation) ?? 0n)) ctx.state.revisions.set(incarnation, revision);
     const key = clusterKey({ namespace: observed.namespace, name: observed.cluster });
-    const last = ctx.memory.lastSeen.get(key);
+    const last = ctx.state.lastSeen.get(key);
     // Deleting and recreating an EtcdCluster creates a new etcd cluster, whose revisions start over.
     if (last === undefined || last.clusterID !== clusterId || revision >= last.revision) {
-      ctx.memory.lastSeen.set(key, { clusterID: clusterId, revision, at: observed.now });
+      ctx.state.lastSeen.set(key, { clusterID: clusterId, revision, at: observed.now });
     }
   }
 };
 
 /** Reports an invariant violation instead of executing the step. */
 const reportViolation = async (
-  { ctx, decision, history, signal, fields }: PlannedReconcile,
+  { ctx, decision, state, signal, fields }: PlannedReconcile,
   violation: string,
 ): Promise<ReconcileResult> => {
   const { step } = decision;
@@ -115,7 +115,7 @@ const reportViolation = async (
     ...decision,
     step: { do: 'AskHuman', reason: 'InvariantBroken', message: `${step.do}: ${violation}` },
   };
-  await updateStatus(ctx, blocked, history, signal);
+  await updateStatus(ctx, blocked, state, signal);
   return { decision: blocked, outcome: 'vetoed', reason: 'InvariantBroken', requeueAfterMs: REJECTED_REQUEUE_MS };
 };
 
@@ -124,13 +124,13 @@ const reportViolation = async (
  * is due.
  */
 const recordIdle = async (
-  { ctx, decision, history, signal }: PlannedReconcile,
+  { ctx, decision, state, signal }: PlannedReconcile,
   delayMs: number,
 ): Promise<ReconcileResult> => {
-  const quietMs = history.waitingSince === undefined ? 0 : history.waitingSince + BRIEF_WAIT_MS - ctx.clock.elapsed();
-  const dueMs = quietMs > 0 ? quietMs : await updateStatus(ctx, decision, history, signal);
-  history.lastStep = '';
-  history.repeats = 0;
+  const quietMs = state.waitingSince === undefined ? 0 : state.waitingSince + BRIEF_WAIT_MS - ctx.clock.elapsed();
+  const dueMs = quietMs > 0 ? quietMs : await updateStatus(ctx, decision, state, signal);
+  state.lastStep = '';
+  state.repeats = 0;
   return {
     decision,
     outcome: 'idle',
@@ -140,12 +140,12 @@ const recordIdle = async (
 };
 
 /** Counts repeats of the same step. A new step is logged and recorded as an Event. */
-const trackStep = ({ ctx, decision, history, fields }: PlannedReconcile): void => {
+const trackStep = ({ ctx, decision, state, fields }: PlannedReconcile): void => {
   const { step } = decision;
   const text = JSON.stringify(step, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
-  history.repeats = text === history.lastStep ? history.repeats + 1 : 0;
-  history.lastStep = text;
-  if (history.repeats > 0) return;
+  state.repeats = text === state.lastStep ? state.repeats + 1 : 0;
+  state.lastStep = text;
+  if (state.repeats > 0) return;
   const detail = step.do === 'BringUp' ? step.placements.map(({ member }) => member.name) : undefined;
   ctx.log.info({ ...fields, detail }, 'step');
   const etcdCluster = clusterReference(decision);
@@ -166,21 +166,15 @@ const trackStep = ({ ctx, decision, history, fields }: PlannedReconcile): void =
  * Executes the step. A rejection that is likely to recur is returned as an outcome, and other errors fail the
  * reconcile.
  */
-const tryStep = async ({
-  ctx,
-  decision,
-  history,
-  signal,
-  fields,
-}: PlannedReconcile): Promise<Outcome | 'plan again'> => {
+const tryStep = async ({ ctx, decision, state, signal, fields }: PlannedReconcile): Promise<Outcome | 'plan again'> => {
   try {
     const { timeoutMs } = traitsOf(decision.step);
     if (timeoutMs === undefined) return await executeStep(ctx, decision, signal);
     return await withTimeout(ctx.clock, timeoutMs, signal, (limited) => executeStep(ctx, decision, limited));
   } catch (error) {
     if (isKubeError(error, ...STALE_READ_ERRORS)) return 'plan again';
-    const shouldTryOtherRules = decision.deferOnFailure === true && !history.failedAt.has(decision.rule);
-    history.failedAt.set(decision.rule, ctx.clock.elapsed());
+    const shouldTryOtherRules = decision.deferOnFailure === true && !state.failedAt.has(decision.rule);
+    state.failedAt.set(decision.rule, ctx.clock.elapsed());
     if (signal.aborted || !isKubeError(error, ...REJECTION_REASONS)) throw error;
     if (!shouldTryOtherRules) return { was: 'refused', cause: { reason: 'WriteRefused', message: error.message } };
     // Reporting this rejection in the status would hide what a lower-priority rule reports, such as the advice for
@@ -191,14 +185,14 @@ const tryStep = async ({
 };
 
 /** No watch reports that a quota was raised or that the user has freed space, so a rejected step has to be tried again. */
-const retryDelayMs = ({ step, clusterState }: Decision, { repeats }: ReconcileHistory): number => {
+const retryDelayMs = ({ step, clusterState }: Decision, { repeats }: ReconcileState): number => {
   if (!traitsOf(step).backsOff) return REJECTED_REQUEUE_MS;
   const limitMs = activeAlarms(clusterState).length > 0 ? MANUAL_ACTION_REQUEUE_MS : MAX_BACKOFF_MS;
   return Math.min(limitMs, REJECTED_REQUEUE_MS * 1.5 ** repeats);
 };
 
 const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
-  const { ctx, decision, history, signal, fields } = planned;
+  const { ctx, decision, state, signal, fields } = planned;
   const { log } = ctx;
   const { step } = decision;
   // etcd's membership calls have no precondition that would reject the stale plan of a process that was frozen.
@@ -206,26 +200,26 @@ const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
   trackStep(planned);
   const outcome = await tryStep(planned);
   if (outcome === 'plan again') return { decision, outcome: 'early', requeueAfterMs: STALE_READ_REQUEUE_MS };
-  if (traitsOf(step).reportsStatus) history.lastWritten = ctx.clock.elapsed();
+  if (traitsOf(step).reportsStatus) state.lastWritten = ctx.clock.elapsed();
   if (outcome.was === 'done') {
     // Do not count our own leadership transfer as a leader change. Otherwise every drain, rollout and defragmentation
     // would look like an unstable leader, and a schedule that covers many clusters would fire an alert.
-    if (step.do === 'MoveLeader') history.leader = step.to;
-    if (history.repeats < MAX_REPEATS)
+    if (step.do === 'MoveLeader') state.leader = step.to;
+    if (state.repeats < MAX_REPEATS)
       return { decision, outcome: 'applied', reason: reasonOf(step), requeueAfterMs: outcome.recheckMs ?? 0 };
-    if (history.repeats === MAX_REPEATS)
-      log.warn({ ...fields, repeats: history.repeats }, 'a successful step keeps being planned, which is a bug');
+    if (state.repeats === MAX_REPEATS)
+      log.warn({ ...fields, repeats: state.repeats }, 'a successful step keeps being planned, which is a bug');
     return { decision, outcome: 'early', requeueAfterMs: REPEATED_STEP_REQUEUE_MS };
   }
   const cause = outcome.was === 'refused' ? outcome.cause : undefined;
-  if (outcome.was === 'early' && history.repeats === 0) log.info({ ...fields, why: outcome.why }, 'step postponed');
+  if (outcome.was === 'requeue' && state.repeats === 0) log.info({ ...fields, why: outcome.why }, 'step postponed');
   if (cause !== undefined) log.warn({ ...fields, reason: cause.reason, message: cause.message }, 'step refused');
-  const isBrief = outcome.was === 'early' && outcome.isBrief === true;
-  const dueMs = isBrief ? undefined : await updateStatus(ctx, decision, history, signal, cause);
-  const delayMs = outcome.was === 'early' ? outcome.recheckMs : retryDelayMs(decision, history);
+  const isBrief = outcome.was === 'requeue' && outcome.isBrief === true;
+  const dueMs = isBrief ? undefined : await updateStatus(ctx, decision, state, signal, cause);
+  const delayMs = outcome.was === 'requeue' ? outcome.recheckMs : retryDelayMs(decision, state);
   return {
     decision,
-    outcome: outcome.was,
+    outcome: outcome.was === 'requeue' ? 'early' : outcome.was,
     reason: cause?.reason ?? reasonOf(step),
     requeueAfterMs: Math.min(delayMs, dueMs ?? delayMs),
   };
@@ -245,11 +239,11 @@ export const createReconciler = (
 ): Reconciler => {
   const ownership = createSecretOwnership(ctx);
   const tracer = createChangeTracer(ctx, (end) => listeners.onChangeEnd?.(end));
-  const histories = new Map<string, ReconcileHistory>();
-  const getHistory = (key: string): ReconcileHistory => {
-    const present = histories.get(key);
+  const states = new Map<string, ReconcileState>();
+  const stateOf = (key: string): ReconcileState => {
+    const present = states.get(key);
     if (present !== undefined) return present;
-    const fresh: ReconcileHistory = {
+    const fresh: ReconcileState = {
       lastStep: '',
       repeats: 0,
       lastWritten: undefined,
@@ -258,15 +252,15 @@ export const createReconciler = (
       leader: undefined,
       failedAt: new Map(),
     };
-    histories.set(key, fresh);
+    states.set(key, fresh);
     return fresh;
   };
 
-  const trackLeader = ({ clusterState }: Decision, history: ReconcileHistory): void => {
+  const trackLeader = ({ clusterState }: Decision, state: ReconcileState): void => {
     const { leaderID } = clusterState;
     if (leaderID === undefined) return;
-    if (history.leader !== undefined && history.leader !== leaderID) listeners.onLeaderChange?.();
-    history.leader = leaderID;
+    if (state.leader !== undefined && state.leader !== leaderID) listeners.onLeaderChange?.();
+    state.leader = leaderID;
   };
 
   const dispatchStep = async (
@@ -276,14 +270,14 @@ export const createReconciler = (
     signal: AbortSignal,
   ): Promise<ReconcileResult> => {
     const key = clusterKey(cluster);
-    const history = getHistory(key);
+    const state = stateOf(key);
     const { step } = decision;
     trackRevisions(ctx, decision);
-    trackLeader(decision, history);
+    trackLeader(decision, state);
     const isBriefWait = step.do === 'Wait' && step.isBrief === true;
-    history.waitingSince = isBriefWait ? (history.waitingSince ?? ctx.clock.elapsed()) : undefined;
+    state.waitingSince = isBriefWait ? (state.waitingSince ?? ctx.clock.elapsed()) : undefined;
     const fields = { cluster: key, rule: decision.rule, step: step.do, seen: decision.sketch };
-    const planned: PlannedReconcile = { ctx: tracedCtx, decision, history, signal, fields };
+    const planned: PlannedReconcile = { ctx: tracedCtx, decision, state, signal, fields };
     const violation = findViolation(decision.clusterState, step);
     if (violation !== undefined) return await reportViolation(planned, violation);
     if (step.do === 'Settled') return await recordIdle(planned, resyncMs());
@@ -293,7 +287,7 @@ export const createReconciler = (
   };
 
   const run = async (cluster: ClusterName, signal: AbortSignal): Promise<ReconcileResult> => {
-    const { failedAt } = getHistory(clusterKey(cluster));
+    const { failedAt } = stateOf(clusterKey(cluster));
     for (const [rule, at] of failedAt) if (ctx.clock.elapsed() - at >= RULE_FAILURE_TTL_MS) failedAt.delete(rule);
     const observed = await observe(ctx, cluster, signal);
     const failedRules = [...failedAt.keys()];
@@ -322,7 +316,7 @@ export const createReconciler = (
   return {
     run,
     forget: (cluster) => {
-      histories.delete(clusterKey(cluster));
+      states.delete(clusterKey(cluster));
       tracer.forget(cluster);
       ownership.forget(cluster);
     },

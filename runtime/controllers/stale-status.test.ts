@@ -30,7 +30,7 @@ const setup = async (t: TestContext, shown: Record<string, string> = SHOWN) => {
   const show = (status: object) =>
     fake.state.put(etcdclusters, { metadata: demo, spec: { version: '3.6.16' }, status });
   const { metadata } = show(statusOf(3, shown));
-  const caches = { claims: directCache(fake, etcdclusters), quorums: directCache(fake, etcdquorums) };
+  const caches = { etcdClusters: directCache(fake, etcdclusters), quorums: directCache(fake, etcdquorums) };
   const log = { debug() {}, info() {}, warn() {}, error() {} };
   const correct = createStatusCorrector({ kube: fake.kube, clock, log, caches });
   return {

@@ -13,7 +13,7 @@ import {
 
 export type StaleStatusContext = Pick<ControllerContext, 'kube' | 'clock' | 'log'> & {
   readonly caches: {
-    readonly claims: Pick<Cache<EtcdCluster>, 'get' | 'observe'>;
+    readonly etcdClusters: Pick<Cache<EtcdCluster>, 'get' | 'observe'>;
     readonly quorums: Pick<Caches['quorums'], 'get'>;
   };
 };
@@ -29,7 +29,7 @@ export const createStatusCorrector = ({ kube, caches, clock, log }: StaleStatusC
 
   return async ({ namespace, name }: ClusterName, signal: AbortSignal): Promise<number | undefined> => {
     const key = clusterKey({ namespace, name });
-    const { metadata, status: shown = {} } = caches.claims.get(namespace, name) ?? {};
+    const { metadata, status: shown = {} } = caches.etcdClusters.get(namespace, name) ?? {};
     const quorum = caches.quorums.get(namespace, name);
     const isOwn = quorum?.metadata.ownerReferences?.some(({ uid }) => uid === metadata?.uid) === true;
     const status = isOwn ? statusCorrection(shown, quorum.status ?? {}, clock.now()) : undefined;
@@ -45,7 +45,7 @@ export const createStatusCorrector = ({ kube, caches, clock, log }: StaleStatusC
     if (waitMs > 0 && !isCorrected(shown)) return waitMs;
     try {
       const { uid, resourceVersion } = metadata;
-      caches.claims.observe(
+      caches.etcdClusters.observe(
         await kube.mergePatch(
           { resource: resources.etcdclusters, namespace, name },
           { metadata: { uid, resourceVersion }, status },

@@ -9,11 +9,11 @@ import type { Reason } from '../../api/reasons.ts';
 import { isAction } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
 import { certificatesCondition } from '../core/report/certificate-report.ts';
-import { isLateNews } from '../core/report/late-news.ts';
 import { memberReport, memberStatus } from '../core/report/member-report.ts';
 import { quorumStatus } from '../core/report/report.ts';
 import { passwordWarning } from '../core/report/security.ts';
 import type { Cause } from '../core/report/status-input.ts';
+import { canBeThrottled } from '../core/report/status-throttle.ts';
 import { isKubeError } from '../ports/kube.ts';
 import type { ControllerContext, EventTarget } from './context.ts';
 import { writeMemberStatus, writeQuorumStatus } from './writes.ts';
@@ -27,7 +27,7 @@ export const STALE_READ_ERRORS = ['Conflict', 'NotFound', 'AlreadyExists'] as co
 export const STALE_READ_REQUEUE_MS = 100;
 
 /** What earlier reconciles of the cluster have written. */
-export type StatusHistory = {
+export type StatusState = {
   /** When the EtcdQuorum's status was last written, as a `clock.elapsed` time. */
   lastWritten: number | undefined;
   /** The `clock.elapsed` time that is reserved for an update that can wait. */
@@ -47,7 +47,7 @@ export const clusterReference = ({ clusterState }: Decision): EventTarget | unde
 };
 
 /** Records an Event when a member, certificate or password problem first appears. */
-const recordProblemEvents = (ctx: ControllerContext, decision: Decision, history: StatusHistory): void => {
+const recordProblemEvents = (ctx: ControllerContext, decision: Decision, state: StatusState): void => {
   const { clusterState } = decision;
   const now = new Set<string>();
   for (const slot of clusterState.slots) {
@@ -55,7 +55,7 @@ const recordProblemEvents = (ctx: ControllerContext, decision: Decision, history
     if (!report.isProblem) continue;
     const key = `${slot.member.name}/${report.reason}`;
     now.add(key);
-    if (history.reportedProblems.has(key)) continue;
+    if (state.reportedProblems.has(key)) continue;
     const event = {
       type: 'Warning',
       reason: report.reason,
@@ -79,10 +79,10 @@ const recordProblemEvents = (ctx: ControllerContext, decision: Decision, history
     if (problem === undefined || owner === undefined) continue;
     const { reason, message } = problem;
     now.add(reason);
-    if (!history.reportedProblems.has(reason))
+    if (!state.reportedProblems.has(reason))
       ctx.recordEvent(owner, { type: 'Warning', reason, message, action: 'Observe' });
   }
-  history.reportedProblems = now;
+  state.reportedProblems = now;
 };
 
 /**
@@ -93,10 +93,10 @@ const recordClusterProblemEvents = (
   ctx: ControllerContext,
   decision: Decision,
   { conditions = [] }: EtcdQuorumStatus,
-  history: StatusHistory,
+  state: StatusState,
 ): void => {
   const etcdCluster = clusterReference(decision);
-  const reported = new Set([...history.reportedProblems].map((key) => key.split('/').at(-1)));
+  const reported = new Set([...state.reportedProblems].map((key) => key.split('/').at(-1)));
   const problems = new Map(
     conditions
       .filter(({ type, reason }) => type === 'Stalled' || (type === 'Degraded' && hasTrait(reason, 'clusterWide')))
@@ -104,32 +104,32 @@ const recordClusterProblemEvents = (
       .map(({ reason, message = '' }) => [reason, message]),
   );
   for (const [reason, message] of problems) {
-    if (etcdCluster === undefined || history.reportedClusterProblems.has(reason)) continue;
+    if (etcdCluster === undefined || state.reportedClusterProblems.has(reason)) continue;
     ctx.recordEvent(etcdCluster, { type: 'Warning', reason: reason as Reason, message, action: 'Observe' });
   }
-  history.reportedClusterProblems = new Set(problems.keys());
+  state.reportedClusterProblems = new Set(problems.keys());
 };
 
 type QuorumUpdate = ReturnType<typeof quorumStatus>;
 
 /** How long to hold the updates back, so that a wave of them does not delay Crossplane's work on other clusters. */
-const delayOfLateNews = (
-  { clock, memory }: ControllerContext,
+const throttleDelayMs = (
+  ctx: ControllerContext,
   { clusterState: { quorum, observed }, step }: Decision,
-  history: StatusHistory,
-  updates: Parameters<typeof isLateNews>[1],
+  state: StatusState,
+  updates: Parameters<typeof canBeThrottled>[1],
 ): number => {
-  const canWait = updates.length > 0 && !isAction(step) && isLateNews(quorum?.status ?? {}, updates, observed.now);
-  const now = clock.elapsed();
-  const at = canWait ? (history.reservedAt ?? memory.reserveLateNews(now)) : now;
-  history.reservedAt = at > now ? at : undefined;
+  const canWait = updates.length > 0 && !isAction(step) && canBeThrottled(quorum?.status ?? {}, updates, observed.now);
+  const now = ctx.clock.elapsed();
+  const at = canWait ? (state.reservedAt ?? ctx.state.reserveStatusWrite(now)) : now;
+  state.reservedAt = at > now ? at : undefined;
   return at - now;
 };
 
 const updateQuorumStatus = async (
   ctx: ControllerContext,
   decision: Decision,
-  history: StatusHistory,
+  state: StatusState,
   signal: AbortSignal,
   due: QuorumUpdate,
 ): Promise<number | undefined> => {
@@ -137,10 +137,10 @@ const updateQuorumStatus = async (
   if (due === undefined) return undefined;
   const now = ctx.clock.elapsed();
   const intervalMs = due.status.operation === undefined ? MIN_UPDATE_INTERVAL_MS : MIN_UPDATE_INTERVAL_IN_OPERATION_MS;
-  const waitMs = history.lastWritten === undefined ? 0 : history.lastWritten + intervalMs - now;
+  const waitMs = state.lastWritten === undefined ? 0 : state.lastWritten + intervalMs - now;
   if (!due.urgent && waitMs > 0) return waitMs;
   await writeQuorumStatus(stepCtx, due.status);
-  history.lastWritten = now;
+  state.lastWritten = now;
   return undefined;
 };
 
@@ -148,28 +148,28 @@ const updateQuorumStatus = async (
 export const updateStatus = async (
   ctx: ControllerContext,
   decision: Decision,
-  history: StatusHistory,
+  state: StatusState,
   signal: AbortSignal,
   cause?: Cause,
 ): Promise<number | undefined> => {
   const { clusterState } = decision;
   const stepCtx = { ctx, observed: clusterState.observed, signal };
-  recordProblemEvents(ctx, decision, history);
+  recordProblemEvents(ctx, decision, state);
   const before = clusterState.quorum?.status ?? {};
   const due = quorumStatus(decision, cause);
-  recordClusterProblemEvents(ctx, decision, due?.status ?? before, history);
+  recordClusterProblemEvents(ctx, decision, due?.status ?? before, state);
   const members = clusterState.slots.flatMap((slot) => {
     const status = memberStatus(clusterState, slot);
     return status === undefined ? [] : [{ member: slot.member, status }];
   });
-  const delayMs = delayOfLateNews(ctx, decision, history, [
+  const delayMs = throttleDelayMs(ctx, decision, state, [
     ...members.map(({ member, status }) => [member.status, status] as const),
     ...(due === undefined ? [] : [[before, due.status] as const]),
   ]);
   if (delayMs > 0) return delayMs;
   try {
     await Promise.all(members.map(({ member, status }) => writeMemberStatus(stepCtx, member, status)));
-    return await updateQuorumStatus(ctx, decision, history, signal, due);
+    return await updateQuorumStatus(ctx, decision, state, signal, due);
   } catch (error) {
     if (isKubeError(error, ...STALE_READ_ERRORS)) return STALE_READ_REQUEUE_MS;
     throw error;

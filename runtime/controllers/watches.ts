@@ -104,7 +104,7 @@ export const startWatches = (options: {
       onIncident: options.onIncident,
     });
   return {
-    claims: watch(resources.etcdclusters, ownKey, undefined, trimEtcdCluster),
+    etcdClusters: watch(resources.etcdclusters, ownKey, undefined, trimEtcdCluster),
     members: watch(kinds.members, clusterOfMember),
     quorums: watch(kinds.quorums, ownKey),
     pods: watch<Pod>(resources.pods, clusterKeyFromLabel, SELECTORS.pods),

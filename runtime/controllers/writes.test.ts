@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ANNOTATIONS } from '../../api/names.ts';
-import { createMemory, incarnationKey } from './memory.ts';
+import { createProcessState, incarnationKey } from './process-state.ts';
 import { raiseRevisionFloor } from './writes.ts';
 
 const NAME = 'demo-0-aaaaa';
 
 /** The floor that is written after the member was seen at revision 3 in the namespace `shop`. */
 const floorIn = async (observed: object, volume: object = {}): Promise<string | undefined> => {
-  const memory = createMemory();
-  memory.revisions.set(incarnationKey('shop', NAME), 3n);
+  const state = createProcessState();
+  state.revisions.set(incarnationKey('shop', NAME), 3n);
   let floor: string | undefined;
   const mergePatch = async (_: unknown, patch: { metadata: { annotations: Record<string, string> } }) => {
     floor = patch.metadata.annotations[ANNOTATIONS.revisionFloor];
     return patch;
   };
-  const ctx = { memory, kube: { mergePatch }, caches: { volumes: { observe: () => undefined } } };
+  const ctx = { state, kube: { mergePatch }, caches: { volumes: { observe: () => undefined } } };
   const members = [{ volumes: [{ name: NAME, memberID: 'a1', revisionFloor: 1n, ...volume }] }];
   const stepCtx = { ctx, observed: { namespace: 'shop', members, quorum: { spec: {} }, ...observed } };
   await raiseRevisionFloor(stepCtx as never, NAME);

@@ -17,7 +17,7 @@ import { quorumStatus } from '../core/report/report.ts';
 import type { Cause } from '../core/report/status-input.ts';
 import { isKubeError, KubeError, type KubeObject, type Resource, resources, type Stored } from '../ports/kube.ts';
 import { type Cache, type ControllerContext, FIELD_MANAGER, kinds } from './context.ts';
-import { incarnationKey, rememberDeletion } from './memory.ts';
+import { incarnationKey, rememberDeletion } from './process-state.ts';
 import { buildMergePatch } from './status-patch.ts';
 
 export const DONE: Outcome = { was: 'done' };
@@ -31,7 +31,7 @@ export type Outcome =
   /** The step succeeded. Requeue immediately, or after `recheckMs`. */
   | { readonly was: 'done'; readonly recheckMs?: number }
   /** The step cannot run yet. Retry after `recheckMs`. A brief wait is not worth a status write. */
-  | { readonly was: 'early'; readonly recheckMs: number; readonly why: string; readonly isBrief?: true }
+  | { readonly was: 'requeue'; readonly recheckMs: number; readonly why: string; readonly isBrief?: true }
   /** The API server or etcd rejected the step. The reconcile reports the error and requeues with a longer delay. */
   | { readonly was: 'refused'; readonly cause: Cause; readonly isTransient?: boolean };
 
@@ -98,7 +98,7 @@ export const patchVolume = async (
  * never lowers it.
  */
 export const raiseRevisionFloor = async (stepCtx: StepContext, volume: string): Promise<void> => {
-  const { revisions } = stepCtx.ctx.memory;
+  const { revisions } = stepCtx.ctx.state;
   const { members, quorum, namespace } = stepCtx.observed;
   const key = incarnationKey(namespace, volume);
   const present = members.flatMap(({ volumes }) => volumes).find(({ name }) => name === volume);
@@ -119,7 +119,7 @@ export const deleteObject = async (
   { name, uid }: ObjectName,
 ): Promise<void> => {
   const done = await ctx.kube.delete({ resource, namespace: observed.namespace, name }, { uid, signal });
-  if (done !== 'conflict') rememberDeletion(ctx.memory, uid);
+  if (done !== 'conflict') rememberDeletion(ctx.state, uid);
 };
 
 export const deleteAll = async (

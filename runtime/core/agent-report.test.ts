@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseReport, type Termination } from './agent-report.ts';
-import { readSearchReport } from './histories/search.ts';
 import { parseKeysReport } from './key-restore/job.ts';
+import { readSearchReport } from './lineage/search.ts';
 import { readSeedReport } from './restore/seeding.ts';
 import { parseProofReport, parseSnapshotReport } from './snapshots/reports.ts';
 

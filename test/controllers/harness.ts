@@ -25,7 +25,7 @@ import { createFreePagesProbe } from '../../runtime/controllers/defragmentation/
 import { defragKind } from '../../runtime/controllers/defragmentation/status.ts';
 import { createDataHashProbe } from '../../runtime/controllers/hash-check/data-hashes.ts';
 import { createHashCheck } from '../../runtime/controllers/hash-check/hash-check.ts';
-import { createMemory } from '../../runtime/controllers/memory.ts';
+import { createProcessState } from '../../runtime/controllers/process-state.ts';
 import { createReconciler, type ReconcileResult } from '../../runtime/controllers/reconcile.ts';
 import { reconcileRestore, restoreKind } from '../../runtime/controllers/restore/restores.ts';
 import { createRolloutLimit } from '../../runtime/controllers/rollout-limit.ts';
@@ -532,7 +532,7 @@ export const createHarness = ({
       limitRollouts: maxRollouts === undefined ? undefined : createRolloutLimit(kube, caches.quorums, maxRollouts),
       apiServer: 'https://10.96.0.1:443',
       generateToken: () => (++tokens + 36 ** 4).toString(36).slice(-5),
-      memory: createMemory(),
+      state: createProcessState(),
       alarmProbes: [createFreePagesProbe(clock.elapsed), createDataHashProbe(clock.elapsed)],
       hashCheck: createHashCheck(clock.elapsed),
     };

@@ -9,7 +9,7 @@ import { createEtcdClientFactory } from '../../runtime/controllers/certificates/
 import { type ControllerContext, clusterKey, kinds, SELECTORS } from '../../runtime/controllers/context.ts';
 import { createFreePagesProbe } from '../../runtime/controllers/defragmentation/free-pages.ts';
 import { createDataHashProbe } from '../../runtime/controllers/hash-check/data-hashes.ts';
-import { createMemory } from '../../runtime/controllers/memory.ts';
+import { createProcessState } from '../../runtime/controllers/process-state.ts';
 import { createReconciler } from '../../runtime/controllers/reconcile.ts';
 import { scheduleKind } from '../../runtime/controllers/snapshots/schedules.ts';
 import { fixedHash, restartHash, templateHash } from '../../runtime/controllers/template-hash.ts';
@@ -163,7 +163,7 @@ test('reconciling 500 steady-state clusters writes nothing', async (t) => {
     recordEvent: noop,
     log: { debug: noop, info: noop, warn: noop, error: noop },
     generateToken: () => assert.fail('a steady-state cluster needs no new tokens'),
-    memory: createMemory(),
+    state: createProcessState(),
     alarmProbes: [createFreePagesProbe(harness.clock.elapsed), createDataHashProbe(harness.clock.elapsed)],
   };
   const reconciler = createReconciler(ctx, () => 60_000);

@@ -27,7 +27,7 @@ import {
   PORTS,
   SEED_ROLE,
 } from '../../api/names.ts';
-import type { SearchReport } from '../../runtime/core/histories/search.ts';
+import type { SearchReport } from '../../runtime/core/lineage/search.ts';
 import { RESTORE_REQUEST_ENV } from '../../runtime/core/restore/seeding.ts';
 import type { StoreLocation } from '../../runtime/core/store/location.ts';
 import { locationName } from '../../runtime/core/store/stores.ts';

@@ -1,7 +1,7 @@
 import type { ObservedSearchPod } from '../../runtime/core/cluster/observed.ts';
 import type { StepOf } from '../../runtime/core/cluster/steps.ts';
-import type { SearchReport } from '../../runtime/core/histories/search.ts';
-import { firstUnusedRevision } from '../../runtime/core/histories/start.ts';
+import type { SearchReport } from '../../runtime/core/lineage/search.ts';
+import { firstUnusedRevision } from '../../runtime/core/lineage/start.ts';
 import type { Decision } from '../../runtime/core/plan.ts';
 import type { Cause } from '../../runtime/core/report/status-input.ts';
 import { changeQuorum, reachedCluster } from './effects.ts';

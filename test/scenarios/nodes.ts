@@ -40,7 +40,7 @@ export const forcesMajority = (s: ClusterState, leaving: string): boolean => {
   const members = s.occupied.map(({ member, pod }) => ({ member: member.name, node: pod?.node }));
   const staying = members.filter(({ member }) => member !== leaving);
   return (
-    s.occupied.every(({ serving, identity }) => serving && identity.is === 'proven') &&
+    s.occupied.every(({ serving, identity }) => serving && identity.is === 'verified') &&
     canAvoidMajority(members, size) &&
     !canAvoidMajority(staying, size)
   );

@@ -1380,7 +1380,7 @@ export const reconcile = (
 ): ReconcileResult => {
   const decision = planner.decide(observed);
   for (const { pod, identity } of decision.clusterState.occupied) {
-    if (pod?.etcd.known === true && identity.is === 'proven') sim.revisions[pod.name] = pod.etcd.value.revision;
+    if (pod?.etcd.known === true && identity.is === 'verified') sim.revisions[pod.name] = pod.etcd.value.revision;
   }
   const violation = planner.validate(decision.clusterState, decision.step);
   if (violation !== undefined) throw new Violation(`${decision.step.do} violates an invariant: ${violation}`);

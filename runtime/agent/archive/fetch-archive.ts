@@ -21,7 +21,7 @@ import {
   formatTime,
   type Target,
 } from '../../core/archive/windows.ts';
-import { describeHistories, findTips } from '../../core/histories/lineage.ts';
+import { describeHistories, findTips } from '../../core/lineage/lineage.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
 import { storeOf } from '../../core/store/stores.ts';
 import type { SnapshotStore } from '../../ports/snapshot-store.ts';
@@ -29,7 +29,7 @@ import { BoltReader } from '../bbolt/reader.ts';
 import { BoltWriter } from '../bbolt/writer.ts';
 import { sync } from '../files/copy-data.ts';
 import type { SavedSnapshot } from '../files/save-snapshot.ts';
-import { ignoreAccessDenied, readBackups } from '../histories/read-backups.ts';
+import { ignoreAccessDenied, readBackups } from '../lineage/read-backups.ts';
 import { clearWork, type Fetched, type FetchRequest } from '../restore/fetch-snapshot.ts';
 import { Unrestorable } from '../restore/unrestorable.ts';
 import { ArchiveStore, isKeyMissing, type Listing, listClusterIDs, ObjectUnusable } from './archive-store.ts';

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { isKeyID } from '../../../api/backup/archive.ts';
 import { type ArchiveObject, isBase, isSegment } from '../../core/archive/layout.ts';
 import { NotSealed, readKeyID, SealBroken } from '../encryption/encryption.ts';
-import { concernsOneObject } from '../histories/read-snapshots.ts';
+import { concernsOneObject } from '../lineage/read-snapshots.ts';
 import type { ArchiveStore } from './archive-store.ts';
 
 /** A week has about 2,000 segments and packs, unless the cluster writes more than 2 MiB in ten minutes. */

@@ -18,7 +18,7 @@ import {
   type Row,
   readRows,
   revisionOf,
-} from '../histories/histories.fixture.ts';
+} from '../lineage/histories.fixture.ts';
 import { startArchiver } from './archiver.ts';
 
 const CLUSTER_ID = 'c1';

@@ -1,4 +1,4 @@
-/** Closes the history once the controller has blocked writes and the log has all of them; see core/histories/closing.ts. */
+/** Closes the history once the controller has blocked writes and the log has all of them; see core/lineage/closing.ts. */
 import { findWindows } from '../../core/archive/windows.ts';
 import { EtcdError } from '../../ports/etcd.ts';
 import type { EtcdWatchClient } from '../../ports/etcd-watch.ts';

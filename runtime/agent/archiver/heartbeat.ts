@@ -2,8 +2,8 @@
 import { isBase } from '../../core/archive/layout.ts';
 import { findWindows } from '../../core/archive/windows.ts';
 import { isFromCorruptMember } from '../../core/store/manifest.ts';
-import { tryReadManifest } from '../histories/read-snapshots.ts';
-import { recordLineage } from '../histories/record-lineage.ts';
+import { tryReadManifest } from '../lineage/read-snapshots.ts';
+import { recordLineage } from '../lineage/record-lineage.ts';
 import type { ArchiverContext } from './context.ts';
 
 type Context = Pick<ArchiverContext, 'catalog' | 'request' | 'log'>;

@@ -8,7 +8,7 @@ import { StoreError } from '../../ports/snapshot-store.ts';
 import { ArchiveStore, isUnreadable, listClusterIDs, ObjectUnusable } from '../archive/archive-store.ts';
 import { BLOCK_BYTES, type Block, compressBlock, decompressBlock } from '../archive/records.ts';
 import { findDifference } from '../archive/repeated-revisions.ts';
-import { lineageKey } from '../histories/lineage-file.ts';
+import { lineageKey } from '../lineage/lineage-file.ts';
 import { readManifest } from '../snapshot/take-snapshot.ts';
 import type { ArchiverContext } from './context.ts';
 

@@ -8,10 +8,10 @@ import type { ArchiveTarget, ArchiveWindow } from '../../../api/backup/archive.t
 import { fc } from '../../../test/property.ts';
 import { KeyUnusable } from '../../adapters/encryption-keys.ts';
 import { formatTime } from '../../core/archive/windows.ts';
-import { combineReports } from '../../core/histories/two-stores.ts';
-import { LOCATION, type Row, revisionOf } from '../histories/histories.fixture.ts';
-import { readBackups } from '../histories/read-backups.ts';
-import { search } from '../histories/search.ts';
+import { combineReports } from '../../core/lineage/two-stores.ts';
+import { LOCATION, type Row, revisionOf } from '../lineage/histories.fixture.ts';
+import { readBackups } from '../lineage/read-backups.ts';
+import { search } from '../lineage/search.ts';
 import { Unrestorable } from '../restore/unrestorable.ts';
 import { type Lab, openLab, type Site } from './archiver.fixture.ts';
 

@@ -13,7 +13,7 @@ import { archiveLocation } from '../../core/store/archive.ts';
 import { storeOf } from '../../core/store/stores.ts';
 import { type SnapshotStore, StoreError, type StoreErrorReason } from '../../ports/snapshot-store.ts';
 import { loadKeysFor } from '../encryption/snapshot-keys.ts';
-import { surveyHistories } from '../histories/record-lineage.ts';
+import { surveyHistories } from '../lineage/record-lineage.ts';
 import { readMemberCredentials } from '../member-credentials.ts';
 import { openStore } from '../open-store.ts';
 import { printError, printJson } from '../output.ts';

@@ -7,7 +7,7 @@ import { DONE, type Outcome, patchPod, type StepContext } from '../writes.ts';
 import { writeInUseSecret } from './in-use-secrets.ts';
 
 const CHANGED: Outcome = {
-  was: 'early',
+  was: 'requeue',
   recheckMs: 200,
   why: 'the Secrets have changed since they were read',
 };

@@ -71,16 +71,16 @@ export const observedAuth = async (
   const key = clusterKey(cluster);
   // The setting is part of the data, and a snapshot may predate it.
   if (isReplacingData(quorum?.status)) {
-    ctx.memory.authStatusCache.delete(key);
+    ctx.state.authStatusCache.delete(key);
     return observed(await fetchAuthEnabled(ctx, cluster, pods, signal));
   }
-  const before = ctx.memory.authStatusCache.get(key);
+  const before = ctx.state.authStatusCache.get(key);
   const now = ctx.clock.elapsed();
   const fresh = before !== undefined && now - before.at < AUTH_STATUS_TTL_MS;
   const agreed = (auth?.enabled ?? false) === recorded && before?.enabled === recorded;
   const expected = auth?.rootCredentialsSecretName === undefined ? 'certificate' : 'password';
   if (fresh && agreed && (!recorded || accepted === expected)) return observed(known(before.enabled));
   const enabled = await fetchAuthEnabled(ctx, cluster, pods, signal);
-  if (enabled.known) ctx.memory.authStatusCache.set(key, { at: now, enabled: enabled.value });
+  if (enabled.known) ctx.state.authStatusCache.set(key, { at: now, enabled: enabled.value });
   return observed(enabled);
 };

@@ -34,7 +34,7 @@ test('limits concurrent defragmentations, because each one occupies a worker', a
       why: '',
     });
   const first = defragment();
-  assert.equal((await defragment()).was, 'early');
+  assert.equal((await defragment()).was, 'requeue');
   response.resolve();
   assert.equal((await first).was, 'done');
   assert.equal((await defragment()).was, 'done');

@@ -40,11 +40,11 @@ export const defragmentOnRequest = async (stepCtx: StepContext, step: StepOf<'De
   const { ctx, observed, signal } = stepCtx;
   const { defrag, target } = step;
   const client = clientForPod(stepCtx, step.pod);
-  if (client === undefined) return { was: 'early', recheckMs: RETRY_MS, why: `${target} has no IP address` };
+  if (client === undefined) return { was: 'requeue', recheckMs: RETRY_MS, why: `${target} has no IP address` };
   const release = ctx.acquireDefragPermit === undefined ? () => {} : ctx.acquireDefragPermit();
   if (release === undefined) {
     return {
-      was: 'early',
+      was: 'requeue',
       recheckMs: LIMIT_RETRY_MS,
       why: 'the limit of concurrent defragmentations has been reached',
     };
@@ -58,7 +58,7 @@ export const defragmentOnRequest = async (stepCtx: StepContext, step: StepOf<'De
     // This process is shutting down or has lost the lease. The next leader continues the run.
     if (!(error instanceof EtcdError) || signal.aborted) throw error;
     if (!error.mayHaveHappened && error.retry === 'soon') {
-      return { was: 'early', recheckMs: RETRY_MS, why: error.message };
+      return { was: 'requeue', recheckMs: RETRY_MS, why: error.message };
     }
     const message = `${target} was not defragmented: ${error.message}. The remaining members were skipped. ${describeNextStep(error)}`;
     await write(failed(defrag, ctx.clock.now(), error.reason, message));

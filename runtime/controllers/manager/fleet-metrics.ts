@@ -4,11 +4,11 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../api/generated/etcdpolicy.gen.ts';
 
 type FleetCaches = {
-  readonly claims: { list(): readonly Pick<EtcdCluster, 'status'>[] };
+  readonly etcdClusters: { list(): readonly Pick<EtcdCluster, 'status'>[] };
   readonly policies: { list(): readonly Pick<EtcdPolicy, 'metadata' | 'status'>[] };
 };
 
-export const registerFleetMetrics = (registry: Registry, { claims, policies }: FleetCaches): void => {
+export const registerFleetMetrics = (registry: Registry, { etcdClusters, policies }: FleetCaches): void => {
   new Gauge({
     name: 'etcd_operator_clusters_not_synced',
     help: 'Number of EtcdClusters whose Synced condition is not True, by reason. Absent if there are none.',
@@ -16,7 +16,7 @@ export const registerFleetMetrics = (registry: Registry, { claims, policies }: F
     registers: [registry],
     collect() {
       this.reset();
-      for (const { status } of claims.list()) {
+      for (const { status } of etcdClusters.list()) {
         const synced = status?.conditions?.find(({ type }) => type === 'Synced');
         if (synced?.status !== 'True') this.inc({ reason: synced?.reason ?? 'NotReported' });
       }

@@ -36,7 +36,7 @@ export const divertBeforeBlocking = async (
 };
 
 const leavingFor = (recheckMs: number): Outcome => ({
-  was: 'early',
+  was: 'requeue',
   recheckMs,
   why: 'the Pod is leaving the client Service',
   isBrief: true,

@@ -35,7 +35,7 @@ export const provisionVolumeEarly = async (stepCtx: StepContext, step: StepOf<'M
     if (!(error instanceof KubeError)) throw error;
     // This step is only an optimization. If the error persists, it is reported on the EtcdCluster when the member is
     // added.
-    ctx.memory.earlyVolumeFailedAt.set(member, ctx.clock.now());
+    ctx.state.earlyVolumeFailedAt.set(member, ctx.clock.now());
     ctx.log.info(
       { namespace: observed.namespace, member: step.member, why: error.message },
       'failed to provision volume early',

@@ -11,5 +11,5 @@ test('keeps the status of a returning cluster if the API server has volumes that
     decision: { clusterState: { quorum: { status: { returning: { members: ['demo-0'] } } } } },
     signal: new AbortController().signal,
   } as unknown as StepContext;
-  assert.equal((await clearQuorumStatus(stepCtx)).was, 'early');
+  assert.equal((await clearQuorumStatus(stepCtx)).was, 'requeue');
 });

@@ -74,7 +74,7 @@ export const clearQuorumStatus = async (stepCtx: StepContext): Promise<Outcome> 
     const { namespace } = observed;
     const { items } = await ctx.kube.list(resources.persistentvolumeclaims, { namespace, labelSelector, signal });
     if (items.length > 0)
-      return { was: 'early', recheckMs: 1_000, why: 'the cache does not have the reattached volumes yet' };
+      return { was: 'requeue', recheckMs: 1_000, why: 'the cache does not have the reattached volumes yet' };
   }
   await writeQuorumStatus(stepCtx, {});
   return DONE;

@@ -55,7 +55,7 @@ export const observedEarly = (ctx: ControllerContext, cluster: ClusterName): Non
       .byIndex(key)
       .filter(
         (member) =>
-          ctx.clock.now() - (ctx.memory.earlyVolumeFailedAt.get(member) ?? Number.NEGATIVE_INFINITY) < RETRY_MS,
+          ctx.clock.now() - (ctx.state.earlyVolumeFailedAt.get(member) ?? Number.NEGATIVE_INFINITY) < RETRY_MS,
       )
       .map(({ metadata }) => metadata.name),
   };

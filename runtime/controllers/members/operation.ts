@@ -106,8 +106,8 @@ export const commitEntry = async (stepCtx: StepContext, step: StepOf<'CommitEntr
   const { ctx, signal } = stepCtx;
   const now = ctx.clock.now();
   for (const { container } of step.silent) {
-    ctx.memory.unresponsive.set(container, {
-      written: (ctx.memory.unresponsive.get(container)?.written ?? 0) + 1,
+    ctx.state.unresponsive.set(container, {
+      written: (ctx.state.unresponsive.get(container)?.written ?? 0) + 1,
       lastAt: now,
     });
   }

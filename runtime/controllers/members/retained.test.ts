@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { ObservedQuorum } from '../../core/cluster/observed.ts';
 import type { ControllerContext } from '../context.ts';
-import { createMemory } from '../memory.ts';
+import { createProcessState } from '../process-state.ts';
 import { observeRetainedVolumes } from './retained.ts';
 
 const volume = { metadata: { name: 'demo-0-aaaaa', uid: 'volume', labels: {} } };
@@ -10,7 +10,7 @@ const volume = { metadata: { name: 'demo-0-aaaaa', uid: 'volume', labels: {} } }
 /** The API server has the volume, but it has not reached the cache yet. */
 const ctx = {
   caches: { retainedVolumes: { byIndex: () => [] } },
-  memory: createMemory(),
+  state: createProcessState(),
   kube: { list: async () => ({ items: [volume] }) },
 } as unknown as ControllerContext;
 

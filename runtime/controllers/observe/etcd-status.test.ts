@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import type { EtcdCall } from '../../ports/etcd.ts';
 import type { ControllerContext } from '../context.ts';
-import { createMemory } from '../memory.ts';
+import { createProcessState } from '../process-state.ts';
 import { probeMember } from './etcd-status.ts';
 
 /** The deadlines of two polls of a member that does not respond, once this many clusters have responded. */
@@ -13,7 +13,10 @@ const deadlines = async (clusters: number, ready = true) => {
     clientFactory: { loginNumber: () => 0, probeTls: async () => undefined, client: () => ({ status }) },
     probe: { metrics: async () => ({}) },
     clock: fakeClock(),
-    memory: { ...createMemory(), lastSeen: new Map(Array.from({ length: clusters }, (_, n) => [`shop/c${n}`, {}])) },
+    state: {
+      ...createProcessState(),
+      lastSeen: new Map(Array.from({ length: clusters }, (_, n) => [`shop/c${n}`, {}])),
+    },
   } as unknown as ControllerContext;
   const member = { pod: { name: 'c0-0', ip: '127.0.0.1', config: '' }, container: 'etcd', deleting: false, ready };
   for (const _ of [1, 2])

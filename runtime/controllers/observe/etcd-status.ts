@@ -25,7 +25,7 @@ const MAX_UNRESPONSIVE = 20_000;
  * side: on first contact, when it connects to all clusters at once, and in a large fleet. Reporting such members as
  * unreachable would cause writes and retries that add to the load.
  */
-const healthyDeadlineMs = ({ memory: { lastSeen } }: ControllerContext, cluster: ClusterName): number =>
+const healthyDeadlineMs = ({ state: { lastSeen } }: ControllerContext, cluster: ClusterName): number =>
   lastSeen.has(clusterKey(cluster))
     ? Math.min(MAX_HEALTHY_DEADLINE_MS, Math.max(STATUS_DEADLINE_MS, lastSeen.size * DEADLINE_MS_PER_CLUSTER))
     : MAX_HEALTHY_DEADLINE_MS;
@@ -106,16 +106,16 @@ export const probeMember = async (
   }: { readonly pod: MemberEndpoint; readonly container: string; readonly deleting: boolean; readonly ready: boolean },
   signal: AbortSignal,
 ): Promise<Pick<ObservedPod, 'etcd' | 'metrics' | 'entries' | 'tlsFailure'>> => {
-  const entries = ctx.memory.unresponsive.get(container);
+  const entries = ctx.state.unresponsive.get(container);
   const deadlineMs = ready && entries === undefined ? healthyDeadlineMs(ctx, cluster) : STATUS_DEADLINE_MS;
   const [{ etcd, error }, metrics] = await Promise.all([
     requestStatus(ctx, cluster, pod, signal, deleting ? TERMINATING_DEADLINE_MS : deadlineMs),
     entries === undefined || deleting ? undefined : fetchMetrics(ctx, pod.ip, signal),
   ]);
   // Entries for containers that exited without responding are never removed, so clear the map when it grows large.
-  if (ctx.memory.unresponsive.size > MAX_UNRESPONSIVE) ctx.memory.unresponsive.clear();
-  if (etcd.known && !isBehind(etcd.value)) ctx.memory.unresponsive.delete(container);
-  else if (entries === undefined) ctx.memory.unresponsive.set(container, NO_ENTRIES);
+  if (ctx.state.unresponsive.size > MAX_UNRESPONSIVE) ctx.state.unresponsive.clear();
+  if (etcd.known && !isBehind(etcd.value)) ctx.state.unresponsive.delete(container);
+  else if (entries === undefined) ctx.state.unresponsive.set(container, NO_ENTRIES);
   const check = { container, now: ctx.clock.elapsed(), error };
   const call = { signal, deadlineMs: STATUS_DEADLINE_MS };
   const tlsFailure = deleting ? undefined : await ctx.clientFactory.probeTls(cluster, pod, check, call);

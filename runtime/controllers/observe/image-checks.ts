@@ -14,7 +14,7 @@ export const observedImageChecks = (ctx: ControllerContext, cluster: ClusterName
       const member = stored.metadata.name;
       const pod = ctx.caches.pods.get(cluster.namespace, imageCheckName(member));
       if (pod?.metadata.labels?.[LABELS.role] !== IMAGE_CHECK_ROLE || isDeleting(ctx, pod))
-        return ctx.memory.imageCheckRefused.has(stored) ? [{ member, pod: undefined }] : [];
+        return ctx.state.imageCheckRefused.has(stored) ? [{ member, pod: undefined }] : [];
       const { name, uid, annotations, creationTimestamp } = pod.metadata;
       const observed = {
         name,

@@ -12,7 +12,7 @@ const MIN_ENTRIES = 10n;
 /** A blocked metrics port must not delay every reconcile. */
 const RETRY_MS = 60_000;
 
-type Context = Pick<ControllerContext, 'memory' | 'probe'>;
+type Context = Pick<ControllerContext, 'state' | 'probe'>;
 
 const fetchSample = async (
   { probe }: Context,
@@ -46,10 +46,10 @@ export const observeLatencies = async (
     members
       .flatMap(({ pods }) => pods.map(({ etcd }) => (etcd.known ? etcd.value.raftIndex : 0n)))
       .toSorted((a, b) => Number(b - a))[0] ?? 0n;
-  const before = ctx.memory.latencies.get(key) ?? { latencies: { since: now, trends: {} }, index, notBefore: 0 };
+  const before = ctx.state.latencies.get(key) ?? { latencies: { since: now, trends: {} }, index, notBefore: 0 };
   const remember = (change: Partial<typeof before>): Latencies => {
     const next = { ...before, ...change };
-    ctx.memory.latencies.set(key, next);
+    ctx.state.latencies.set(key, next);
     return next.latencies;
   };
   const running = members.filter(isRunning);

@@ -10,5 +10,5 @@ export const controllerUID = ({ metadata }: Stored<KubeObject>): string | undefi
   metadata.ownerReferences?.find(({ controller, kind }) => controller === true && kind === 'EtcdCluster')?.uid;
 
 /** True as soon as the API server has accepted the deletion, even if the cache does not show it yet. */
-export const isDeleting = ({ memory }: ControllerContext, { metadata }: Stored<KubeObject>): boolean =>
-  metadata.deletionTimestamp !== undefined || memory.deleted.has(metadata.uid);
+export const isDeleting = ({ state }: ControllerContext, { metadata }: Stored<KubeObject>): boolean =>
+  metadata.deletionTimestamp !== undefined || state.deleted.has(metadata.uid);

@@ -7,8 +7,8 @@ import { sleep } from '../../ports/clock.ts';
 import { type EtcdCall, EtcdError, type EtcdErrorReason, type EtcdMemberClient } from '../../ports/etcd.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
-import { createMemory } from '../memory.ts';
 import { observe } from '../observe-cluster.ts';
+import { createProcessState } from '../process-state.ts';
 
 const podOf = (n: number): Stored<Pod> => ({
   metadata: {
@@ -74,7 +74,7 @@ const observed = async (response: { readonly afterMs: number; readonly reason: E
       schedules: nothing,
     },
     clock,
-    memory: { ...createMemory(), unresponsive: new Map(pods.map((_, n) => [`c${n}`, { count: 0, at: 0 }])) },
+    state: { ...createProcessState(), unresponsive: new Map(pods.map((_, n) => [`c${n}`, { count: 0, at: 0 }])) },
     alarmProbes: [],
   } as unknown as ControllerContext;
   let endedAt: number | undefined;

@@ -35,7 +35,7 @@ describe("the count of each policy's clusters", () => {
       });
     };
     policy('gold');
-    const caches = { policies: directCache(fake, etcdpolicies), claims: directCache(fake, etcdclusters) };
+    const caches = { policies: directCache(fake, etcdpolicies), etcdClusters: directCache(fake, etcdclusters) };
     const counting = runPolicyCounter(
       { kube: fake.kube, caches, clock, metrics, log: { info: logAt('info'), warn: logAt('warn') } },
       ended.signal,
@@ -146,7 +146,7 @@ describe("the count of each policy's clusters", () => {
 
   test('is absent, and not zero, until the clusters have been listed', async () => {
     const { caches, round, status, told: metricLines } = await setup();
-    caches.claims.hasSynced = () => false;
+    caches.etcdClusters.hasSynced = () => false;
     await round();
     assert.deepEqual([status(), await metricLines()], [undefined, []]);
   });

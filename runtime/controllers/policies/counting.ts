@@ -19,7 +19,7 @@ export type CountingContext = {
   readonly kube: Pick<Kube, 'mergePatch'>;
   readonly caches: {
     readonly policies: Pick<WatchCache<EtcdPolicy>, 'list'>;
-    readonly claims: Pick<WatchCache<EtcdCluster>, 'list' | 'hasSynced'>;
+    readonly etcdClusters: Pick<WatchCache<EtcdCluster>, 'list' | 'hasSynced'>;
   };
   readonly clock: Clock;
   readonly log: Pick<Log, 'info' | 'warn'>;
@@ -56,8 +56,8 @@ const countOnce = async (
   isExact: boolean,
   signal: AbortSignal,
 ): Promise<void> => {
-  if (!caches.claims.hasSynced()) return;
-  const clusters = caches.claims.list();
+  if (!caches.etcdClusters.hasSynced()) return;
+  const clusters = caches.etcdClusters.list();
   const counted = policies.flatMap((policy) => {
     const counts = countClusters(policy, clusters, clock.now());
     return counts === undefined ? [] : [{ policy, counts }];

@@ -56,7 +56,7 @@ const setup = async (t: TestContext) => {
   });
   const caches = {
     policies: directCache(fake, etcdpolicies),
-    claims: directCache(fake, etcdclusters),
+    etcdClusters: directCache(fake, etcdclusters),
     quorums: directCache(fake, etcdquorums),
   };
   const log = { debug() {}, info() {}, warn() {}, error() {} };

@@ -15,7 +15,7 @@ import { type ControllerContext, clusterKey, FIELD_MANAGER, kinds } from '../con
 export type WaveContext = Pick<ControllerContext, 'kube' | 'clock' | 'log'> & {
   readonly caches: {
     readonly policies: Pick<WatchCache<EtcdPolicy>, 'list' | 'observe' | 'hasSynced'>;
-    readonly claims: Pick<WatchCache<EtcdCluster>, 'get' | 'hasSynced'>;
+    readonly etcdClusters: Pick<WatchCache<EtcdCluster>, 'get' | 'hasSynced'>;
     readonly quorums: Pick<WatchCache<EtcdQuorum>, 'list' | 'observe'>;
   };
   /** Whether any shard manages the cluster with this key. */
@@ -32,7 +32,7 @@ const MAX_NAMED_CLUSTERS = 10;
 const affectedClusters = ({ caches, isManaged }: WaveContext) =>
   caches.quorums.list().flatMap((quorum) => {
     const { namespace = '', name, annotations } = quorum.metadata;
-    const status = caches.claims.get(namespace, name)?.status;
+    const status = caches.etcdClusters.get(namespace, name)?.status;
     if (status === undefined || (status.policy?.waiting ?? annotations?.[ANNOTATIONS.policyWaves]) === undefined)
       return [];
     const key = clusterKey({ namespace, name });
@@ -81,7 +81,7 @@ const writeStoppedBy = async (
 /** A write that fails holds up no other, and is planned again in the next round. */
 export const advanceWaves = async (ctx: WaveContext, memory: WaveMemory, signal: AbortSignal): Promise<WaveMemory> => {
   const { caches, clock, log } = ctx;
-  if (!caches.policies.hasSynced() || !caches.claims.hasSynced()) return memory;
+  if (!caches.policies.hasSynced() || !caches.etcdClusters.hasSynced()) return memory;
   const clusters = affectedClusters(ctx);
   const wavesByCluster = new Map(clusters.map(({ key, waves }) => [key, waves]));
   const remembered = new Map<string, PassingSince>();

@@ -52,7 +52,7 @@ export const advanceRecovery = async (stepCtx: StepContext, step: StepOf<'Advanc
   const own = [incarnationName(target, incarnation), seedPodName(target, incarnation)];
   const remaining = step.to === 'fencing' ? [] : await listOtherPods(stepCtx, own);
   if (remaining.length > 0)
-    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `${remaining.join(', ')} still exist` };
+    return { was: 'requeue', recheckMs: POSTPONED_RETRY_MS, why: `${remaining.join(', ')} still exist` };
   const { revision, snapshot, takenAt, sourceClusterID } = step;
   await patchQuorumStatus(stepCtx, {
     operation: {
@@ -132,7 +132,7 @@ export const retireLost = async (stepCtx: StepContext, step: StepOf<'RetireLost'
   const restore = await findReferringRestore(stepCtx, step.volumes);
   if (restore !== undefined) {
     return {
-      was: 'early',
+      was: 'requeue',
       recheckMs: POSTPONED_RETRY_MS,
       why: `EtcdRestore ${restore} still refers to the replaced volumes`,
     };
@@ -142,10 +142,10 @@ export const retireLost = async (stepCtx: StepContext, step: StepOf<'RetireLost'
     compared = await compareData(stepCtx);
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
-    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: error.message };
+    return { was: 'requeue', recheckMs: POSTPONED_RETRY_MS, why: error.message };
   }
   if (compared === undefined)
-    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: "the members' data cannot be compared yet" };
+    return { was: 'requeue', recheckMs: POSTPONED_RETRY_MS, why: "the members' data cannot be compared yet" };
   if (compared.differing.length > 0) {
     return {
       was: 'refused',

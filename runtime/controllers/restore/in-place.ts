@@ -73,7 +73,7 @@ export const beginRestoreInPlace = async (
   step: StepOf<'BeginRestoreInPlace'>,
 ): Promise<Outcome> => {
   if (!(await restoreExists(stepCtx, step.restore))) {
-    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `EtcdRestore ${step.restore.name} has been deleted` };
+    return { was: 'requeue', recheckMs: POSTPONED_RETRY_MS, why: `EtcdRestore ${step.restore.name} has been deleted` };
   }
   await patchQuorumStatus(stepCtx, {
     restoring: {
@@ -141,7 +141,7 @@ export const recordVerified = duringRestore<'RecordVerified'>(async (stepCtx, st
 
 export const beginCutOver = duringRestore<'BeginCutOver'>(async (stepCtx, step, restoring) => {
   if (!(await restoreExists(stepCtx, { name: restoring.restore, uid: restoring.restoreUID }))) {
-    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `EtcdRestore ${restoring.restore} has been deleted` };
+    return { was: 'requeue', recheckMs: POSTPONED_RETRY_MS, why: `EtcdRestore ${restoring.restore} has been deleted` };
   }
   await patchQuorumStatus(stepCtx, {
     operation: {
@@ -173,7 +173,7 @@ export const startRestored = duringRestore<'StartRestored'>(async (stepCtx, _, r
     seedPodName(restoring.target, restoring.incarnation),
   ]);
   if (remaining.length > 0)
-    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `${remaining.join(', ')} still exist` };
+    return { was: 'requeue', recheckMs: POSTPONED_RETRY_MS, why: `${remaining.join(', ')} still exist` };
   if (operation === undefined) return DONE;
   await patchQuorumStatus(stepCtx, {
     operation: { ...operation, step: 'starting' },
@@ -220,7 +220,7 @@ export const giveUpRestore = duringRestore<'GiveUpRestore'>(async (stepCtx, step
     restoring.failed === undefined &&
     (await restoreExists(stepCtx, { name: restoring.restore, uid: restoring.restoreUID }))
   ) {
-    return { was: 'early', recheckMs: POSTPONED_RETRY_MS, why: `EtcdRestore ${restoring.restore} still exists` };
+    return { was: 'requeue', recheckMs: POSTPONED_RETRY_MS, why: `EtcdRestore ${restoring.restore} still exists` };
   }
   // Record the failure before deleting anything, so that after a crash no reconcile continues a restore whose volume or
   // Pod has been deleted.

@@ -5,7 +5,7 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS, LAST_SNAPSHOT_FINALIZER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { canBlockWrites } from '../../core/cluster/alarms.ts';
-import { isArchiving } from '../../core/histories/closing.ts';
+import { isArchiving } from '../../core/lineage/closing.ts';
 import {
   type LastSnapshotObserved,
   type LastSnapshotStep,
@@ -100,7 +100,7 @@ const setFinalizers = async (
   signal: AbortSignal,
 ): Promise<void> => {
   const { name, namespace = '', uid, resourceVersion } = metadata;
-  caches.claims.observe(
+  caches.etcdClusters.observe(
     await kube.mergePatch(
       { resource: resources.etcdclusters, namespace, name },
       { metadata: { uid, resourceVersion, finalizers: [...finalizers] } },
@@ -145,7 +145,7 @@ export const reconcileLastSnapshot = async (
   name: string,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
-  const etcdCluster = ctx.caches.claims.get(namespace, name);
+  const etcdCluster = ctx.caches.etcdClusters.get(namespace, name);
   if (etcdCluster === undefined) {
     ctx.storeSecrets.forget(clusterKey({ namespace, name }));
     return undefined;

@@ -7,7 +7,7 @@ import { ANNOTATIONS, addressURL, clientURL, inUseSecretName, LABELS } from '../
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
-import { ancestryOf } from '../../core/histories/ancestry.ts';
+import { ancestryOf } from '../../core/lineage/ancestry.ts';
 import { lastSnapshotName } from '../../core/snapshots/last-snapshot.ts';
 import { recordedResult } from '../../core/snapshots/recorded-result.ts';
 import { parseSnapshotReport } from '../../core/snapshots/reports.ts';

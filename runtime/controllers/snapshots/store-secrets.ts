@@ -20,7 +20,7 @@ import { type Cache, type ClusterName, clusterKey } from '../context.ts';
 import { isControlledBy, type SnapshotContext } from './snapshot-jobs.ts';
 
 export type LastSnapshotContext = SnapshotContext & {
-  readonly caches: { readonly claims: Pick<Cache<EtcdCluster>, 'get' | 'observe'> };
+  readonly caches: { readonly etcdClusters: Pick<Cache<EtcdCluster>, 'get' | 'observe'> };
   readonly storeSecrets: Pick<NamedSecrets, 'follow' | 'get' | 'keep' | 'forget'>;
 };
 
@@ -50,7 +50,7 @@ export const syncStoreSecrets = async (
 ): Promise<StoreSecretsCopy | 'rejected' | undefined> => {
   const { caches, kube, storeSecrets: secrets } = ctx;
   const [key, { namespace }] = [clusterKey(cluster), cluster];
-  const etcdCluster = caches.claims.get(namespace, cluster.name);
+  const etcdCluster = caches.etcdClusters.get(namespace, cluster.name);
   if (etcdCluster?.metadata.finalizers?.includes(LAST_SNAPSHOT_FINALIZER) !== true) {
     secrets.forget(key);
     return undefined;

@@ -17,7 +17,7 @@ export const snapshotOldMembers = async (
   const takingOver = observed.quorum?.status.takingOver;
   if (schedule === undefined || takingOver === undefined) {
     return {
-      was: 'early',
+      was: 'requeue',
       recheckMs: RETRY_MS,
       why: 'Crossplane has not yet created the EtcdSnapshotSchedule that defines the store',
     };

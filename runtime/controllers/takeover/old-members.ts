@@ -108,7 +108,7 @@ const probe = async (
     return { ...one, etcd, isRefused: error instanceof EtcdError && error.reason === 'TlsRefused' };
   };
   const key = clusterKey(cluster);
-  const { fullNames } = ctx.memory;
+  const { fullNames } = ctx.state;
   const hasDomain = tlsName !== undefined && tlsName !== ip && ctx.clusterDomain !== undefined;
   const full = hasDomain ? { ...endpoint, tlsName: `${tlsName}.${ctx.clusterDomain}` } : undefined;
   const [usual, other] = full !== undefined && fullNames.has(key) ? [full, endpoint] : [endpoint, full];

@@ -22,7 +22,7 @@ export const checkImage = async (stepCtx: StepContext, step: StepOf<'CheckImage'
       } catch (error) {
         // A namespace without room for one more Pod must still be able to upgrade.
         if (!isRejection(error)) throw error;
-        ctx.memory.imageCheckRefused.add(stored);
+        ctx.state.imageCheckRefused.add(stored);
         ctx.log.info({ namespace, member: member.name, why: error.message }, 'skipping the image check');
       }
     }),

@@ -105,6 +105,6 @@ export const downgrade = async (stepCtx: StepContext, { action, target }: StepOf
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;
     // A cancellation that timed out has still taken effect, which the next reconcile sees in the members' status.
-    return { was: 'early', recheckMs: DOWNGRADE_RETRY_MS, why: error.message };
+    return { was: 'requeue', recheckMs: DOWNGRADE_RETRY_MS, why: error.message };
   }
 };

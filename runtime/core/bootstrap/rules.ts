@@ -65,20 +65,22 @@ export const isVolumeOutdated = ({ member, volume }: Slot): boolean =>
  * Whether the spec has switched between persistent and in-memory storage since the Pod was created. If such a cluster
  * were recorded, the member's next Pod would not find its data.
  */
-const hasMediumChanged = (s: ClusterState, { member, pod, volume, memory }: Slot): boolean =>
+const hasMediumChanged = (s: ClusterState, { member, pod, volume, wantsMemoryStorage }: Slot): boolean =>
   member.spec.storage.medium !== s.quorum?.spec.medium ||
   (pod !== undefined &&
-    (memory ? volume !== undefined : volume === undefined && pod.restartHash !== member.restartHash));
+    (wantsMemoryStorage ? volume !== undefined : volume === undefined && pod.restartHash !== member.restartHash));
 
 /** Why the attempt must be abandoned: a member has lost its volume or Pod, or the spec has changed. */
 const attemptFailure = (s: ClusterState, slot: Slot, incarnation: string): string | undefined => {
-  const { member, pod, volume, memory } = slot;
+  const { member, pod, volume, wantsMemoryStorage } = slot;
   const begun = wasBegun(slot, incarnation);
   if (member.deleting) return `EtcdMember ${member.name} was deleted`;
-  if (begun && !memory && (volume === undefined || volume.deleting)) return `the volume of ${member.name} was lost`;
-  if (begun && memory && (pod === undefined || pod.deleting))
+  if (begun && !wantsMemoryStorage && (volume === undefined || volume.deleting))
+    return `the volume of ${member.name} was lost`;
+  if (begun && wantsMemoryStorage && (pod === undefined || pod.deleting))
     return `the Pod of in-memory member ${member.name} was lost`;
-  if (pod !== undefined && memory && isTerminal(pod)) return `the Pod of in-memory member ${member.name} terminated`;
+  if (pod !== undefined && wantsMemoryStorage && isTerminal(pod))
+    return `the Pod of in-memory member ${member.name} terminated`;
   if (pod !== undefined && pod.templateHash !== member.templateHash && pod.restartHash !== member.restartHash)
     return `the spec of ${member.name} changed`;
   if (pod !== undefined && pod.config !== bootstrapConfig(s, slot, incarnation)?.text) {
@@ -194,7 +196,7 @@ export const formCluster: Rule<Unbootstrapped> = {
       const { pod } = slot;
       const config = bootstrapConfig(s, slot, incarnation);
       if (pod === undefined && config !== undefined) {
-        placements.push(placement(slot, incarnation, config, !slot.memory && !wasBegun(slot, incarnation)));
+        placements.push(placement(slot, incarnation, config, !slot.wantsMemoryStorage && !wasBegun(slot, incarnation)));
       } else if (pod !== undefined && isTerminal(pod) && !pod.deleting) {
         terminated.push(named(pod));
       } else if (pod?.container.state === 'running') {

@@ -147,7 +147,7 @@ export const compareHashes = (
   for (const { id, name } of voters) {
     const slot = s.occupied.find(({ memberID }) => memberID === id);
     const hash = slot && hashOf(slot);
-    if (slot === undefined || slot.identity.is !== 'proven' || hash?.known !== true) {
+    if (slot === undefined || slot.identity.is !== 'verified' || hash?.known !== true) {
       incomparable.push(slot?.member.name ?? (name === '' ? id : name));
       continue;
     }

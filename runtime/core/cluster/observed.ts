@@ -22,7 +22,7 @@ import type { Fact, Instant } from './fact.ts';
 import type { Latencies } from './latency.ts';
 import type { CertificateRole, ObservedCertificate, Trust } from './trust.ts';
 
-export type HistorySample = {
+export type CompactionSample = {
   readonly clusterID: string;
   readonly at: Instant;
   readonly inUse: bigint;
@@ -32,9 +32,9 @@ export type HistorySample = {
   readonly keys: bigint;
 };
 
-/** What this process has observed since the last compaction. See history.ts. */
-export type History = {
-  readonly last: HistorySample;
+/** What this process has observed since the last compaction. See compaction.ts. */
+export type CompactionStats = {
+  readonly last: CompactionSample;
   /** The time of the first sample with this compact revision. */
   readonly since: Instant;
   /** The growth since then that is attributed to old revisions. */
@@ -602,7 +602,7 @@ export type Observed = {
   /** The highest revision that this process has observed on a verified member, and when it last observed one. */
   readonly lastSeen?: { readonly clusterID: string; readonly revision: bigint; readonly at: Instant } | undefined;
   /** Absent until this process has taken a sample. */
-  readonly history?: History | undefined;
+  readonly history?: CompactionStats | undefined;
   /** Absent if slow members are ignored. */
   readonly latencies?: Latencies | undefined;
   /** The last periodic comparison in which this process found agreement or confirmed a difference. */

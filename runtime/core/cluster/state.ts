@@ -17,7 +17,7 @@ export type Identity =
   /** etcd is not running, is not responding, or has not caught up far enough to be checked. */
   | { readonly is: 'unknown'; readonly why: string }
   /** The cluster ID and member ID are as expected, and the revision is not below the recorded one. */
-  | { readonly is: 'proven' }
+  | { readonly is: 'verified' }
   | {
       readonly is: 'foreign';
       readonly reason: 'ForeignData' | 'ForeignIdentity' | 'RevisionTooLow';
@@ -32,9 +32,9 @@ export type Slot = {
   readonly pod: ObservedPod | undefined;
   readonly volume: ObservedVolume | undefined;
   /** Whether the spec currently requests in-memory storage. */
-  readonly memory: boolean;
+  readonly wantsMemoryStorage: boolean;
   /** Whether the current Pod's data is lost when it terminates. The spec may have changed to another medium since. */
-  readonly volatile: boolean;
+  readonly hasMemoryStorage: boolean;
   /** Its entry in etcd's member list. Unknown without a quorum. */
   readonly entry: Fact<EtcdMember | undefined>;
   /** The member ID that its etcd must have: the recorded one, or the one that etcd lists for its name. */
@@ -258,7 +258,7 @@ const verifyIdentity = (
       : { is: 'unknown', why: `at revision ${response.revision}, expected at least ${floor}` };
   }
   if (response.leaderId === undefined) return { is: 'unknown', why: 'it has no leader' };
-  return { is: 'proven' };
+  return { is: 'verified' };
 };
 
 /**
@@ -338,8 +338,8 @@ const classifySlot = (observed: Observed, observedMember: ObservedMember, cluste
     incarnation,
     pod,
     volume,
-    memory: member.spec.storage.medium === 'Memory',
-    volatile: volume === undefined && (pod !== undefined || member.spec.storage.medium === 'Memory'),
+    wantsMemoryStorage: member.spec.storage.medium === 'Memory',
+    hasMemoryStorage: volume === undefined && (pod !== undefined || member.spec.storage.medium === 'Memory'),
     entry,
     memberID,
     identity,
@@ -431,7 +431,7 @@ export const isHealthyVoter = ({ entry, identity, pod }: Slot): boolean =>
   entry.known &&
   entry.value !== undefined &&
   !entry.value.isLearner &&
-  identity.is === 'proven' &&
+  identity.is === 'verified' &&
   pod?.deleting === false;
 
 export const isLeader = (s: ClusterState, slot: Slot): boolean =>
@@ -440,28 +440,28 @@ export const isLeader = (s: ClusterState, slot: Slot): boolean =>
 /** Whether its node is ready but unschedulable, which usually means that it is being drained. */
 export const isCordoned = ({ pod }: Slot): boolean => pod?.host?.is === 'ready' && pod.host.cordoned === true;
 
+const sketchRole = ({ entry }: Slot): string => {
+  if (!entry.known) return '?';
+  if (entry.value === undefined) return '-';
+  return entry.value.isLearner ? 'learner' : 'voter';
+};
+
+const sketchState = ({ incarnation, pod, serving, identity }: Slot): string => {
+  if (incarnation === undefined) return 'empty';
+  if (pod === undefined) return 'no-pod';
+  if (pod.deleting) return 'pod-deleting';
+  if (serving) return 'serving';
+  return { unknown: pod.container.state, verified: 'proven', foreign: 'foreign' }[identity.is];
+};
+
 /**
  * A one-line summary of the state for the log and `status.decision.seen`, such as `formed want=3 [0:voter/serving*
  * 1:voter/serving 2:learner/running]`. The asterisk marks the leader.
  */
 export const sketch = (s: ClusterState): string => {
   const parts = s.slots.map((slot) => {
-    const { member, entry, pod, identity, serving } = slot;
-    const kind = !entry.known ? '?' : entry.value === undefined ? '-' : entry.value.isLearner ? 'learner' : 'voter';
-    const state =
-      slot.incarnation === undefined
-        ? 'empty'
-        : pod === undefined
-          ? 'no-pod'
-          : pod.deleting
-            ? 'pod-deleting'
-            : serving
-              ? 'serving'
-              : identity.is === 'unknown'
-                ? pod.container.state
-                : identity.is;
-    const marks = `${isLeader(s, slot) ? '*' : ''}${member.deleting ? '!deleting' : ''}`;
-    return `${member.ordinal}:${kind}/${state}${marks}`;
+    const marks = `${isLeader(s, slot) ? '*' : ''}${slot.member.deleting ? '!deleting' : ''}`;
+    return `${slot.member.ordinal}:${sketchRole(slot)}/${sketchState(slot)}${marks}`;
   });
   return `${s.clusterID === undefined ? 'unformed' : 'formed'} want=${s.quorum?.spec.replicas ?? '?'} [${parts.join(' ')}]`;
 };

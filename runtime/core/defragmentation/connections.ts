@@ -13,7 +13,11 @@ import { isOutdated } from '../pods/outdated.ts';
 
 /** Whether a new Pod would find the same data, settings and node. */
 const canRestart = (slot: Slot): boolean =>
-  !slot.volatile && !slot.memory && !isVolumeHeldByPod(slot) && !isOutdated(slot) && !isCordoned(slot);
+  !slot.hasMemoryStorage &&
+  !slot.wantsMemoryStorage &&
+  !isVolumeHeldByPod(slot) &&
+  !isOutdated(slot) &&
+  !isCordoned(slot);
 
 /** Undefined if the member has had no clients since it was selected, is done in a moment, or must not restart. */
 export const closeConnections = (s: ClusterState, slot: Slot): Step | undefined => {

@@ -14,7 +14,7 @@ export const verifiedBeforeServing: Invariant = {
   check: forSteps({
     Promote: (s, { target, memberID }) => {
       const slot = s.occupied.find(({ member }) => member.name === target);
-      if (slot?.identity.is !== 'proven' || slot.memberID !== memberID) return `${target} is not verified`;
+      if (slot?.identity.is !== 'verified' || slot.memberID !== memberID) return `${target} is not verified`;
       return slot.pod?.config !== undefined && isLocked(slot.pod.config) ? undefined : `${target} is not locked`;
     },
     BringUp: (s, { placements }) => {
@@ -35,7 +35,7 @@ export const verifiedBeforeServing: Invariant = {
     OpenToClients: (s, { pods }) => {
       for (const { uid, name, container } of pods) {
         const slot = s.occupied.find(({ pod }) => pod?.uid === uid);
-        if (slot?.identity.is !== 'proven') return `${name} is not verified`;
+        if (slot?.identity.is !== 'verified') return `${name} is not verified`;
         if (slot.pod?.container.id !== container) return `${name} has restarted since it was verified`;
         if (slot.pod.config === undefined || !isLocked(slot.pod.config)) return `${name} is not locked`;
       }

@@ -33,8 +33,8 @@ const checkRestart = (s: ClusterState, pods: readonly ObjectName[]): string | un
   if (pods.length === 0) return undefined;
   const stopped = s.occupied.filter(({ pod }) => pods.some(({ uid }) => uid === pod?.uid));
   const lastCopy = stopped.find(
-    ({ volatile, memory, pod, entry, volume }) =>
-      (volatile || memory || volume?.deleting === true) &&
+    ({ hasMemoryStorage, wantsMemoryStorage, pod, entry, volume }) =>
+      (hasMemoryStorage || wantsMemoryStorage || volume?.deleting === true) &&
       pod?.phase !== 'Failed' &&
       pod?.phase !== 'Succeeded' &&
       !(entry.known && entry.value === undefined),
@@ -105,7 +105,8 @@ const reducesRedundancy = (s: ClusterState, { kind, target, cause }: BeginOperat
   const slot = s.occupied.find(({ member }) => member.name === target);
   if (kind !== 'ReplaceMember' || cause !== undefined || slot?.serving !== true || !isHealthyVoter(slot))
     return undefined;
-  const isUnavoidable = slot.member.deleting || slot.volume?.deleting === true || slot.volatile || slot.memory;
+  const isUnavoidable =
+    slot.member.deleting || slot.volume?.deleting === true || slot.hasMemoryStorage || slot.wantsMemoryStorage;
   const cannotJoin = s.quorum?.status.surge?.noRoom !== undefined || hasOldMembers(s) || activeAlarms(s).length > 0;
   if (isUnavoidable && cannotJoin) return undefined;
   const remaining = healthyAmong(s, voterIDs(s)) - 1;

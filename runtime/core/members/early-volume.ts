@@ -41,7 +41,7 @@ export const nextVolume = (s: ClusterState): ObservedEarlyVolume | undefined => 
 /** Waits until the learner has a node, because the scheduler might otherwise choose the same node for both members. */
 export const provisionVolumeEarly = (s: ClusterState, learner: Slot | undefined): Step | undefined => {
   const next = nextSlot(s);
-  if (learner?.pod?.node === undefined || next === undefined || next.memory) return undefined;
+  if (learner?.pod?.node === undefined || next === undefined || next.wantsMemoryStorage) return undefined;
   const member = next.member.name;
   const wasTried = nextVolume(s) !== undefined || s.observed.early?.failed.includes(member) === true;
   return wasTried ? undefined : { do: 'MakeVolumeEarly', member };

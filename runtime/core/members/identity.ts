@@ -184,7 +184,7 @@ export const openToClients: Rule<Bootstrapped> = {
     const intact = s.occupied.filter((slot) => !hasWrongData(s, slot));
     const pods = intact.flatMap((slot) => {
       const { pod, entry, identity, memberID, volume } = slot;
-      if (pod === undefined || pod.deleting || identity.is !== 'proven' || memberID === undefined) return [];
+      if (pod === undefined || pod.deleting || identity.is !== 'verified' || memberID === undefined) return [];
       if (!entry.known || entry.value === undefined || entry.value.isLearner) return [];
       if (pod.config === undefined || !isLocked(pod.config)) return [];
       if (pod.container.id === undefined || (pod.voterRole && pod.verifiedContainer === pod.container.id)) return [];

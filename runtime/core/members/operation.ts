@@ -126,10 +126,10 @@ const continueAddition = (
   if (unwanted) return drop;
   // Its settings have changed since it was listed, and etcd does not join under another URL.
   if (entry.name === '' && !entry.peerURLs.some((url) => hasSchemeOf(slot, url))) return drop;
-  const { pod, volume, memory } = slot;
+  const { pod, volume, wantsMemoryStorage } = slot;
   // A learner that lost its data before promotion is not repaired, but removed and added again as a new member.
   const begun = wasBegun(slot, incarnation);
-  if (begun && (memory ? isPodless(slot) : volume === undefined || volume.deleting)) return drop;
+  if (begun && (wantsMemoryStorage ? isPodless(slot) : volume === undefined || volume.deleting)) return drop;
   // This learner's data was rejected, which requires manual action. If a voter must be replaced first, the learner is
   // removed without waiting for the user, and its volume is kept.
   if (isRefused(slot)) return urgent ? drop : undefined;
@@ -137,7 +137,7 @@ const continueAddition = (
   if (urgent && pod?.container.state !== 'running') return drop;
   // recreatePods and remakeOutdatedPods recreate a Pod that has terminated or cannot start with outdated settings.
   const stuck = isOutdated(slot) && pod?.container.state !== 'running';
-  if (stuck && memory) return drop;
+  if (stuck && wantsMemoryStorage) return drop;
   if (pod !== undefined && (isTerminal(pod) || stuck)) return undefined;
   // etcd lists a member's name once it has joined. A member without a name may have the wrong member list in its
   // configuration (a stale one, or only itself after a full outage) and would never join with it, so it gets the
@@ -153,7 +153,7 @@ const continueAddition = (
       return {
         do: 'BringUp',
         why: `${target} is joining as a learner`,
-        placements: [placement(slot, incarnation, config, !memory && !begun)],
+        placements: [placement(slot, incarnation, config, !wantsMemoryStorage && !begun)],
       };
     }
     if (pod.config !== config.text) {
@@ -167,7 +167,7 @@ const continueAddition = (
   }
   // A terminating Pod can no longer receive its locked configuration, and promoting it would add a voter that is down.
   if (pod.deleting) return wait('Adding', `the Pod of ${target} is terminating`, RETRY_MS);
-  if (pod.container.state === 'running' && slot.identity.is === 'proven') {
+  if (pod.container.state === 'running' && slot.identity.is === 'verified') {
     // A voter must never start on an empty volume, which the locked configuration prevents.
     const locking = pendingConfig(s, slot);
     if (locking !== undefined)

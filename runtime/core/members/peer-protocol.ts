@@ -22,7 +22,7 @@ export const hasSchemeOf = (slot: Slot, url: string): boolean => url.startsWith(
  * in memory, being replaced or old members of a takeover.
  */
 export const awaitsPeerSwitch = (s: ClusterState, joining: Slot): boolean =>
-  !joining.memory &&
+  !joining.wantsMemoryStorage &&
   activeSurge(s) === undefined &&
   !hasOldMembers(s) &&
   s.occupied.some((slot) => !peerURLsOf(s, slot).every((url) => hasSchemeOf(joining, url)));

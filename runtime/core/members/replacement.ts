@@ -49,7 +49,7 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
   const lost: Replacement[] = [];
   const deleted: Replacement[] = [];
   for (const slot of leaderLast(s, s.occupied)) {
-    const { entry, member, memory } = slot;
+    const { entry, member, wantsMemoryStorage } = slot;
     if (!entry.known) continue;
     const safe = hasQuorumWithout(s, entry.value?.id);
     const isMove = !isDown(slot);
@@ -59,7 +59,7 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
       lost.push({ slot, why: 'it is a learner, but no operation is adding it', reason: 'ReplacementHeld', safe });
     } else if (hasLostData(slot)) {
       lost.push(
-        memory
+        wantsMemoryStorage
           ? { slot, why: 'its Pod is gone and its data was in memory', reason: 'MemoryLost', safe }
           : { slot, why: 'its volume is gone', reason: 'VolumeLost', safe },
       );

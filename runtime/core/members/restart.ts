@@ -21,18 +21,18 @@ export const pause: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
     if (!isPaused(s)) return undefined;
-    const [lastCopy] = s.slots.flatMap(({ member, memory }) =>
+    const [lastCopy] = s.slots.flatMap(({ member, wantsMemoryStorage }) =>
       member.pods
         .filter((pod) => !pod.deleting && (!isTerminal(pod) || holdsVolume(member, pod)))
         // After a switch to in-memory storage, the next Pod would not mount the volume.
         .filter(
           ({ incarnation }) =>
-            memory || !member.volumes.some((kept) => kept.incarnation === incarnation && !kept.deleting),
+            wantsMemoryStorage || !member.volumes.some((kept) => kept.incarnation === incarnation && !kept.deleting),
         )
-        .map(({ name }) => ({ name, memory })),
+        .map(({ name }) => ({ name, wantsMemoryStorage })),
     );
     if (lastCopy !== undefined) {
-      return lastCopy.memory
+      return lastCopy.wantsMemoryStorage
         ? {
             do: 'AskHuman',
             reason: 'OptionsRefused',
@@ -89,8 +89,14 @@ export const recreatePods: Rule<Bootstrapped> = {
       };
     }
     const placements = lost.flatMap((slot): Placement[] => {
-      const { incarnation, pod, volume, memory } = slot;
-      if (pod !== undefined || memory || incarnation === undefined || volume === undefined || volume.deleting)
+      const { incarnation, pod, volume, wantsMemoryStorage } = slot;
+      if (
+        pod !== undefined ||
+        wantsMemoryStorage ||
+        incarnation === undefined ||
+        volume === undefined ||
+        volume.deleting
+      )
         return [];
       if (isRefused(slot) || copiedFrom(s, slot) !== undefined || checkMemberSpecs([slot]) !== undefined) return [];
       if (isReplacedVolume(s, volume)) return [];

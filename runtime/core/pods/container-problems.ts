@@ -54,7 +54,11 @@ const FULL_TMPFS_HINT =
   '; the data is in memory, so the new size applies only after you delete the Pod, which discards its data. If the other members have no quorum, the cluster must then be recovered from a snapshot';
 
 const hintFor = (slot: Slot, cause: string): string =>
-  cause === 'OutOfMemory' ? describeMemoryLimit(slot) : cause === 'DiskFull' && slot.volatile ? FULL_TMPFS_HINT : '';
+  cause === 'OutOfMemory'
+    ? describeMemoryLimit(slot)
+    : cause === 'DiskFull' && slot.hasMemoryStorage
+      ? FULL_TMPFS_HINT
+      : '';
 
 export const exitProblem = (slot: Slot, pod: ObservedPod, isJoining: boolean, how: string): PodProblem | undefined => {
   const cause = classifyLastExit(pod, isJoining);

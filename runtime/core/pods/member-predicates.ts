@@ -78,13 +78,13 @@ const isVolumeless = ({ volume }: Slot): boolean => volume === undefined || volu
 
 /** Whether the slot has lost its data, which is on its volume or, for an in-memory member, in its Pod. */
 export const hasLostData = (slot: Slot): boolean =>
-  slot.volatile
+  slot.hasMemoryStorage
     ? isPodless(slot) || isStranded(slot)
     : (slot.pod === undefined || isStranded(slot)) && isVolumeless(slot);
 
 /** Whether a Pod has neither a node nor a volume, so that it has never run and never will. */
 const isStranded = (slot: Slot): boolean =>
-  !slot.memory && slot.pod !== undefined && slot.pod.node === undefined && isVolumeless(slot);
+  !slot.wantsMemoryStorage && slot.pod !== undefined && slot.pod.node === undefined && isVolumeless(slot);
 
 /**
  * Whether the volume was deleted and exists only as long as its Pod. A terminated Pod also keeps it, but no new Pod can

@@ -20,4 +20,4 @@ export const needsRolloutToServe = (slot: Slot): boolean =>
 
 /** Whether an in-memory member keeps crashing with settings that it should no longer have. Only a new member helps. */
 export const needsReplacementToServe = (slot: Slot): boolean =>
-  slot.volatile && slot.pod !== undefined && isOutdated(slot) && isCrashLooping(slot.pod);
+  slot.hasMemoryStorage && slot.pod !== undefined && isOutdated(slot) && isCrashLooping(slot.pod);

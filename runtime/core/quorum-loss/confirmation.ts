@@ -60,7 +60,7 @@ const evaluateSurvivorChoice = (s: ClusterState, name: string): Confirmation => 
     );
   }
   const { slot, isLearner, revision, source } = named;
-  if (slot.volatile) {
+  if (slot.hasMemoryStorage) {
     return refused(
       `${name} stores its data in memory and would lose it with its Pod: run "etcdctl snapshot save" against that Pod, upload the file to a store, and recover from it with spec.recovery.source`,
     );

@@ -78,7 +78,7 @@ const describeSurvivor = (survivor: Survivor): string => {
     ...(isLearner ? ['learner'] : []),
     ...(source === 'metrics' ? ['restarted, not serving reads'] : []),
     ...(source === 'volume' ? ['or later: copied volume'] : []),
-    ...(slot.volatile ? ['in memory: data is lost with its Pod'] : []),
+    ...(slot.hasMemoryStorage ? ['in memory: data is lost with its Pod'] : []),
   ];
   return `${slot.member.name} at revision ${revision}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}`;
 };

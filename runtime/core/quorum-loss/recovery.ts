@@ -146,8 +146,8 @@ const restartOnNodeLoss = (s: ClusterState, recovery: Recovery): NodeLossHandler
  */
 const restartOnceFenced =
   (recovery: Recovery): NodeLossHandler =>
-  ({ confirmed: proven, why }) =>
-    proven
+  ({ confirmed, why }) =>
+    confirmed
       ? abandon(recovery, why)
       : wait(
           'RecoveryBlocked',
@@ -278,7 +278,7 @@ const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
           clusterToken: clusterTokenOf(recovery),
           bump: bumpOf(recovery),
         };
-  const lost = `the new ${slot.memory ? 'Pod' : 'volume'} of ${slot.member.name} was lost`;
+  const lost = `the new ${slot.wantsMemoryStorage ? 'Pod' : 'volume'} of ${slot.member.name} was lost`;
   const next = awaitStart(
     s,
     recovery,

@@ -56,7 +56,9 @@ export const mayBeCorrupt = ({ slot }: Survivor): boolean => recordedDifference(
 
 /** The survivors that the cluster can be recovered from. Learners are excluded, because they cannot become leader. */
 export const eligibleSurvivors = (s: ClusterState): readonly Survivor[] =>
-  findSurvivors(s).filter(({ isLearner, slot }) => !isLearner && !slot.volatile && slot.volume?.deleting === false);
+  findSurvivors(s).filter(
+    ({ isLearner, slot }) => !isLearner && !slot.hasMemoryStorage && slot.volume?.deleting === false,
+  );
 
 /**
  * Whether a snapshot holds an earlier state of this cluster's data, so that their revisions can be compared. That

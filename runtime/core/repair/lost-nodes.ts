@@ -68,7 +68,7 @@ const buildNodeLoss = (
 
 /** What the state of its node means for a member. Undefined if the node is ready. */
 export const nodeLoss = (s: ClusterState, slot: Slot): NodeLoss | undefined => {
-  const { pod, volume, volatile } = slot;
+  const { pod, volume, hasMemoryStorage } = slot;
   if (pod === undefined) return undefined;
   const { nodeMs, memoryNodeMs } = s.observed.timeouts ?? DEFAULT_TIMEOUTS;
   const home = volume?.home;
@@ -80,7 +80,7 @@ export const nodeLoss = (s: ClusterState, slot: Slot): NodeLoss | undefined => {
   if (!isNodeUnavailable(host)) return undefined;
   // The node is unreachable for Kubernetes but not for etcd. The member still votes and has its data, so nothing is
   // lost.
-  if (slot.identity.is === 'proven' && !pod.deleting) {
+  if (slot.identity.is === 'verified' && !pod.deleting) {
     const why = `node ${node} ${describeNodeState(host)}`;
     return {
       at: undefined,
@@ -91,7 +91,7 @@ export const nodeLoss = (s: ClusterState, slot: Slot): NodeLoss | undefined => {
       message: `${why}, but its etcd still votes`,
     };
   }
-  if (volatile) return buildNodeLoss(host, memoryNodeMs, `node ${node}`, node);
+  if (hasMemoryStorage) return buildNodeLoss(host, memoryNodeMs, `node ${node}`, node);
   if (host.is === 'notReady') return buildNodeLoss(host, nodeMs, `node ${node}`, node);
   // Kubernetes itself removes the Pods of such a node. If another node can mount the volume, nothing is lost.
   if (home?.known === true && isNodeUnavailable(home.value.node))
@@ -172,10 +172,10 @@ export const votersOnLostNodes = (s: ClusterState): readonly Replacement[] =>
     const found = nodeLoss(s, slot);
     if (found === undefined || !isLostWithNode(s, slot) || hasLostData(slot)) return [];
     const safe = hasQuorumWithout(s, entry.value.id);
-    const { why, confirmed: proven } = found;
+    const { why, confirmed } = found;
     // A confirmed loss needs no limit. Otherwise the repair budget applies, or an unstable network would cause endless
     // replacements.
-    if (proven) return [{ slot, why, reason: 'NodeLost', safe }];
+    if (confirmed) return [{ slot, why, reason: 'NodeLost', safe }];
     const holdStep = holdRepair(s, slot, 'NodeLost', why);
     return [{ slot, why, reason: 'NodeLost', cause: 'NodeLost', safe: safe && holdStep === undefined, holdStep }];
   });

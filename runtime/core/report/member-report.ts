@@ -176,7 +176,7 @@ const mayBeUnlabelled = ({ observed: { unlabelled } }: ClusterState, { member }:
 
 /** The state of one slot. */
 export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
-  const { member, incarnation, pod, volume, memory, identity, entry } = slot;
+  const { member, incarnation, pod, volume, wantsMemoryStorage, identity, entry } = slot;
   const operation = s.quorum?.status.operation;
   const leaving =
     operation?.target === member.name && (operation.kind === 'RemoveMember' || operation.kind === 'ReplaceMember');
@@ -207,7 +207,7 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   const isReplaced = isOfReplacedCluster(s, slot) && !slot.serving;
   if (identity.is === 'foreign' && !(isReplaced && pod?.deleting === true)) {
     const describe = (isOnlyMember: boolean): string =>
-      `${identity.why}; ${memory ? 'its Pod is stopped' : `its volume is kept: ${refusalRemedy(member.name, isOnlyMember)}`}`;
+      `${identity.why}; ${wantsMemoryStorage ? 'its Pod is stopped' : `its volume is kept: ${refusalRemedy(member.name, isOnlyMember)}`}`;
     const message = describe(s.occupied.length === 1);
     return report('Failed', identity.reason, message, true, withoutReplacement(message, describe(true)));
   }
@@ -228,7 +228,8 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
     return report('Paused', 'Paused', 'replicas is 0: identity and volume are kept');
   }
   const hasStarted = member.recordedPod === incarnationName(member.name, incarnation);
-  const isVolumeGone = !memory && (volume === undefined ? !mayBeUnlabelled(s, slot, incarnation) : volume.deleting);
+  const isVolumeGone =
+    !wantsMemoryStorage && (volume === undefined ? !mayBeUnlabelled(s, slot, incarnation) : volume.deleting);
   if (slot.serving && isVolumeGone) {
     return report(
       'Voter',
@@ -237,7 +238,7 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
       true,
     );
   }
-  if (s.clusterID !== undefined && hasStarted && memory && isPodless(slot)) {
+  if (s.clusterID !== undefined && hasStarted && wantsMemoryStorage && isPodless(slot)) {
     return report('Failed', 'MemoryLost', 'its Pod is gone, so its in-memory data is lost', true);
   }
   if (s.clusterID !== undefined && hasStarted && isVolumeGone) {
@@ -302,10 +303,10 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
   // Record the member ID only after identity verification, because until then the response may come from another
   // cluster.
   const memberID =
-    slot.identity.is === 'proven' || slot.volume?.memberID !== undefined || before.memberID !== undefined
+    slot.identity.is === 'verified' || slot.volume?.memberID !== undefined || before.memberID !== undefined
       ? slot.memberID
       : undefined;
-  const clusterID = s.clusterID !== undefined && slot.identity.is === 'proven' ? s.clusterID : before.clusterID;
+  const clusterID = s.clusterID !== undefined && slot.identity.is === 'verified' ? s.clusterID : before.clusterID;
   // The EtcdQuorum is gone, or is that of a reapplied EtcdCluster, by the time that the volume is retained.
   const bootstrapSource =
     s.quorum === undefined || member.deleting ? before.bootstrapSource : bootstrapSourceURI(s.quorum.spec);
@@ -320,7 +321,7 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
     clusterUID,
     podName: name,
     podUID: pod?.uid,
-    pvcName: slot.memory ? undefined : name,
+    pvcName: slot.wantsMemoryStorage ? undefined : name,
     isVoter: isOccupied ? isVoter : undefined,
     isLeader: isOccupied ? isLeader(s, slot) : undefined,
     version: isOccupied ? version : undefined,

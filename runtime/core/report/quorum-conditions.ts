@@ -9,9 +9,9 @@ import { foreignServiceWarning, isServedByOthers } from '../bootstrap/foreign-me
 import { previousVolumesWarning } from '../bootstrap/previous-volumes.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
 import { activeAlarms, isNearQuota } from '../cluster/alarms.ts';
+import { historyWarning } from '../cluster/compaction.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
-import { historyWarning } from '../cluster/history.ts';
 import { isHealthyVoter, isListed, isSuspended, majority } from '../cluster/state.ts';
 import { SUSPENDED } from '../cluster/suspension.ts';
 import { expiredInUse } from '../cluster/trust.ts';

@@ -7,7 +7,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { activeSurge, findStandIn } from '../cluster/surge.ts';
-import { findSearchProblem } from '../histories/compare-volumes.ts';
+import { findSearchProblem } from '../lineage/compare-volumes.ts';
 import type { Decision } from '../plan.ts';
 import { countServing, oldMemberProblem } from '../takeover/report.ts';
 import { isPaused } from '../takeover/state/old-members.ts';
@@ -41,7 +41,7 @@ export type StatusInput = {
  */
 const isNewVoter = (s: ClusterState, { member, identity, pod }: Slot): boolean =>
   s.quorum?.status.operation?.kind === 'AddMember' &&
-  identity.is === 'proven' &&
+  identity.is === 'verified' &&
   pod?.deleting === false &&
   (member.status.phase === undefined ||
     ['Pending', 'Removed', 'Provisioning', 'Learner'].includes(member.status.phase));

@@ -8,7 +8,7 @@ import { isBeingDefragmented } from '../cluster/maintenance.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { activeSurge, mayRemoveFirst, withoutStandIn } from '../cluster/surge.ts';
 import { expiredInUse } from '../cluster/trust.ts';
-import { findSearchProblem } from '../histories/compare-volumes.ts';
+import { findSearchProblem } from '../lineage/compare-volumes.ts';
 import { isOutdated } from '../pods/outdated.ts';
 import { recoveryAdvice } from '../quorum-loss/recovery-options.ts';
 import { waitForFirstSnapshot } from '../takeover/first-snapshot.ts';

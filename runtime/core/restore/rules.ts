@@ -113,7 +113,7 @@ const describeSpecChange = (
     return `the spec now names another ${location.archive === undefined ? 'snapshot' : 'archive or target'}`;
   if (isOtherSource || (search?.bump !== undefined && bump !== BigInt(search.bump)))
     return 'the contents of the backup destination have changed';
-  const mayReset = s.quorum.spec.auth?.resetRootPasswordOnRestore === true && !slot.memory;
+  const mayReset = s.quorum.spec.auth?.resetRootPasswordOnRestore === true && !slot.wantsMemoryStorage;
   if (s.observed.auth?.accepted === 'none' && mayReset && s.quorum.status.operation?.recovery?.resetsPassword !== true)
     return 'the spec now allows resetting the root password';
   if (isVolumeOutdated(slot)) return `the storage spec of ${member.name} has changed`;

@@ -86,7 +86,7 @@ export const awaitSeed = (
   onLoss: NodeLossHandler,
 ): SeedReport | Step => {
   const seed = findSeedPod(of);
-  const { member, memory } = of.slot;
+  const { member, wantsMemoryStorage } = of.slot;
   const own = incarnationName(member.name, of.incarnation);
   const volume = member.volumes.find(({ name }) => name === own);
   if (seed === undefined) {
@@ -98,7 +98,7 @@ export const awaitSeed = (
   if (loss !== undefined) return onLoss(loss);
   if (seed.deleting) return wait(messages.reason, `waiting for ${seed.name} to terminate`, RETRY_MS);
   // Kubernetes never starts such a Pod. The next attempt creates the volume again.
-  if (!memory && !isTerminal(seed) && (volume === undefined || volume.deleting))
+  if (!wantsMemoryStorage && !isTerminal(seed) && (volume === undefined || volume.deleting))
     return { do: 'DeletePods', reason: messages.reason, why: `volume ${own} was deleted`, pods: [named(seed)] };
   const result = seedResult(seed.seed, readSeedReport);
   if (result.report !== undefined) return result.report;
@@ -148,7 +148,7 @@ export const awaitStart = (
           pods: [named(seed)],
         };
   }
-  if (slot.memory) {
+  if (slot.wantsMemoryStorage) {
     if (pod === undefined ? wasBegun(slot, incarnation) : isTerminal(pod)) return lost;
   } else if (volume === undefined || volume.deleting) return lost;
   if (pod === undefined) {
@@ -160,7 +160,7 @@ export const awaitStart = (
     return {
       do: 'BringUp',
       why: messages.starting,
-      placements: [placement(slot, incarnation, config, false, slot.memory ? fill : undefined)],
+      placements: [placement(slot, incarnation, config, false, slot.wantsMemoryStorage ? fill : undefined)],
     };
   }
   if (pod.deleting) return wait(messages.reason, `waiting for ${pod.name} to terminate`, RETRY_MS);

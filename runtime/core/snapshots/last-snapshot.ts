@@ -10,7 +10,7 @@ import { ANNOTATIONS, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../../
 import type { Reason } from '../../../api/reasons.ts';
 import { parseAgeMs } from '../../../api/util/age.ts';
 import type { Instant } from '../cluster/fact.ts';
-import { CLOSE_TIMEOUT_MS, STAYS_OPEN } from '../histories/closing.ts';
+import { CLOSE_TIMEOUT_MS, STAYS_OPEN } from '../lineage/closing.ts';
 
 export type LastSnapshotObserved = {
   readonly now: Instant;

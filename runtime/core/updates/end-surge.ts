@@ -22,7 +22,7 @@ const IS_PENDING: Readonly<Record<Surge['purpose'], (s: Listed) => boolean>> = {
   Deletion: (s) => withoutStandIn(s).occupied.some((slot) => slot.member.deleting || isVolumeHeldByPod(slot)),
   Rollout: (s) =>
     withoutStandIn(s).occupied.some(
-      (slot) => (slot.volatile || slot.memory) && (isOutdated(slot) || hasOutdatedTrust(s, slot)),
+      (slot) => (slot.hasMemoryStorage || slot.wantsMemoryStorage) && (isOutdated(slot) || hasOutdatedTrust(s, slot)),
     ),
   Volume: (s) => nextVolumeMove(s) !== undefined,
   Rebalance: (s) => recordedRebalance(s) !== undefined,

@@ -21,12 +21,12 @@ const desiredAnnotations = (s: Listed, slot: Slot): Annotations | undefined => {
     // The spec's size avoids removing and adding the annotation whenever one of three members is replaced.
     const isProtected = budget?.deleting === false && s.quorum.spec.replicas >= MIN_REPLICAS_TO_EVICT;
     // Evicting an in-memory member destroys a copy of the data, which only the user may trade for fewer nodes.
-    if (!isProtected || slot.volatile) return {};
+    if (!isProtected || slot.hasMemoryStorage) return {};
     // A member that is starting keeps what it has, because the PodDisruptionBudget does not count it yet.
     return slot.serving ? { [safeToEvict]: 'true' } : undefined;
   }
   // Karpenter disregards that a local volume cannot follow its Pod to another node.
-  if (slot.volatile || (hasLocalVolume?.known === true && hasLocalVolume.value)) {
+  if (slot.hasMemoryStorage || (hasLocalVolume?.known === true && hasLocalVolume.value)) {
     return { [safeToEvict]: 'false', [doNotDisrupt]: 'true' };
   }
   // While the volume is unknown, keep a protection but not a permission.

@@ -15,7 +15,7 @@ import { formatBytes } from '../../../api/util/bytes.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
 import { volumeBytes } from '../cluster/alarms.ts';
-import { uncompactedBytes } from '../cluster/history.ts';
+import { uncompactedBytes } from '../cluster/compaction.ts';
 import { isBusy } from '../cluster/maintenance.ts';
 import type { ObservedMember } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';

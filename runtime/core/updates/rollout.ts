@@ -145,8 +145,8 @@ export const deleteStoppedOutdatedPods = (s: ClusterState): Step | undefined => 
     slot.pod.awaitsFiles !== true &&
     // A Pod's CAs are immutable, so a member that crashes on one of them also needs a new Pod.
     (isOutdated(slot) || (hasOutdatedTrust(s, slot) && isFailing(slot.pod.container))) &&
-    !slot.volatile &&
-    !slot.memory &&
+    !slot.hasMemoryStorage &&
+    !slot.wantsMemoryStorage &&
     (slot.pod.container.state !== 'running' || hangsWithFailedSettings(s, slot.pod)) &&
     slot.volume?.deleting !== true
       ? [{ name: slot.pod.name, uid: slot.pod.uid }]

@@ -66,7 +66,7 @@ export const rollOut: Rule<Listed> = {
     const first = waitForFollowers(s, 'RollingOut') ?? beforeRestart(s, slot);
     if (first !== undefined) return first;
     // After a switch to in-memory storage, the next Pod would not mount the volume.
-    if (!slot.volatile && !slot.memory) {
+    if (!slot.hasMemoryStorage && !slot.wantsMemoryStorage) {
       const why =
         hasOutdatedTrust(s, slot) && !hasObsoleteGatewayCertificate(s, slot.pod)
           ? `${name} restarts to update its trusted CAs`
@@ -101,7 +101,7 @@ export const waitForMembers: Rule<Listed> = {
       .find((one) => one !== undefined);
     return wait(
       refusal ?? 'Starting',
-      `${late.map(({ member, identity }) => `${member.name} (${identity.is === 'proven' ? 'not ready' : identity.why})`).join(', ')}`,
+      `${late.map(({ member, identity }) => `${member.name} (${identity.is === 'verified' ? 'not ready' : identity.why})`).join(', ')}`,
       // Poll quickly only if a member can become ready soon, which it cannot on an unavailable node.
       late.some(({ pod }) => pod?.container.state === 'running' && (pod.host?.is ?? 'ready') === 'ready')
         ? STARTING_RECHECK_MS

@@ -68,7 +68,7 @@ export const beforeRestart = (s: ClusterState, slot: Slot): Step | undefined => 
   // A restart of one of two members interrupts the other, which then no longer shows that the settings work.
   const staysProven = change.isProven && s.occupied.length > 2;
   // offerSettings chooses the stand-in of an in-memory member.
-  const hasStandIn = (slot.volatile || slot.memory) && canUseStandIn(s);
+  const hasStandIn = (slot.hasMemoryStorage || slot.wantsMemoryStorage) && canUseStandIn(s);
   if (!change.canReturn || staysProven || hasStandIn || stateBeforeTrial(change, slot) !== undefined) return undefined;
   const { name } = slot.member;
   const was = slot.serving ? 'Serving' : 'Failing';
@@ -144,7 +144,8 @@ const mayJoinWithNew = (s: Bootstrapped, { first, previous, wanted }: SettingsCh
   const { operation, surge } = s.quorum.status;
   if (operation?.kind !== 'AddMember' || operation.target !== slot.member.name || slot.pod !== undefined) return false;
   // A leader without TLS could not send it a snapshot. In-memory members have no other way to get new settings.
-  if (!slot.memory && previous.spec.tls?.peer === undefined && wanted.spec.tls?.peer !== undefined) return false;
+  if (!slot.wantsMemoryStorage && previous.spec.tls?.peer === undefined && wanted.spec.tls?.peer !== undefined)
+    return false;
   if (surge !== undefined) return surge.noRoom === undefined || hasNodeForMember(s);
   // During an alarm, a rollout replaces an in-memory member without a stand-in.
   const isSuccessor = first.some(({ name }) => !s.occupied.some((other) => other.member.name === name));

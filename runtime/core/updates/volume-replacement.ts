@@ -22,7 +22,7 @@ const isLargerThanSpec = (slot: Slot): boolean => {
  */
 export const needsNewVolume = (s: ClusterState, slot: Slot): boolean => {
   const { volume, member } = slot;
-  if (s.quorum?.spec.replaceVolumes !== true || volume === undefined || slot.memory) return false;
+  if (s.quorum?.spec.replaceVolumes !== true || volume === undefined || slot.wantsMemoryStorage) return false;
   const isAsRequested = volume.createdWith === volumeRecord(member.spec) && volume.resizeRequestedAt === undefined;
   return !hasRecordedClass(volume.createdWith, member.spec) || (isLargerThanSpec(slot) && !isAsRequested);
 };

@@ -19,7 +19,7 @@ test('the archiver is admitted like a snapshot Pod, is no member, and is deleted
   const h = await startArchiving({ continuous: { flushInterval: '250ms' } });
   const { metadata, spec } = h.pod();
   const { labels = {} } = metadata;
-  const uid = h.base.ctx.caches.claims.get(NAMESPACE, 'demo')?.metadata.uid;
+  const uid = h.base.ctx.caches.etcdClusters.get(NAMESPACE, 'demo')?.metadata.uid;
   assert.deepEqual(requestOf(h.pod()), {
     cluster: { namespace: NAMESPACE, name: 'demo', uid, clusterID: 'cdf8' },
     endpoints: ['http://demo-client.team-a.svc:2379'],

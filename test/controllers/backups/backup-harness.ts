@@ -118,7 +118,7 @@ export const createBackupHarness = (start: string) => {
       events.push(`${kind} ${name} ${reason}`);
     },
     caches: {
-      claims: cache(resources.etcdclusters, ({ metadata }) => metadata.name),
+      etcdClusters: cache(resources.etcdclusters, ({ metadata }) => metadata.name),
       quorums: cache(resources.etcdquorums as never, byLabel) as ScheduleContext['caches']['quorums'],
       members: cache(resources.etcdmembers as never, byLabel) as ScheduleContext['caches']['members'],
       pods: { ...cache(resources.pods, byLabel), list: () => podsWith(LABELS.member) },

@@ -1,7 +1,7 @@
 /** Scenarios in which a cluster without volumes finds its backups, and in which a cluster closes its archive. */
 import assert from 'node:assert/strict';
 import type { ArchiveStatus } from '../../../api/backup/archive.ts';
-import type { SearchReport } from '../../../runtime/core/histories/search.ts';
+import type { SearchReport } from '../../../runtime/core/lineage/search.ts';
 import { WRITE_BLOCK } from '../../../runtime/ports/etcd.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { ARCHIVED_UNTIL } from '../../fakes/fake-kubelet.ts';

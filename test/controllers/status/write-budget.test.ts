@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { isLateNews } from '../../../runtime/core/report/late-news.ts';
+import { canBeThrottled } from '../../../runtime/core/report/status-throttle.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { CLUSTER, createHarness, type Harness } from '../harness.ts';
 
@@ -46,7 +46,7 @@ describe("the number of writes, which consume Crossplane's circuit-breaker budge
     await harness.advance(400_000);
     const updates = statuses().map((after, index) => [before[index] ?? {}, after] as const);
     assert.notDeepEqual(statuses(), before);
-    assert.ok(isLateNews(before[0] ?? {}, updates, Number.MAX_SAFE_INTEGER), JSON.stringify(updates.slice(0, 2)));
+    assert.ok(canBeThrottled(before[0] ?? {}, updates, Number.MAX_SAFE_INTEGER), JSON.stringify(updates.slice(0, 2)));
     harness.close();
   });
 

@@ -2,7 +2,7 @@
 
 import { known, unknownFromError } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedQuorum, ObservedSearchPod } from '../../core/cluster/observed.ts';
-import { searchPodName } from '../../core/histories/search.ts';
+import { searchPodName } from '../../core/lineage/search.ts';
 import { isNodeUnavailable } from '../../core/repair/lost-nodes.ts';
 import { resources } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';

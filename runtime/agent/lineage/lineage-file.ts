@@ -1,6 +1,6 @@
 /** Reads and writes `lineage.json`, the record of where a history comes from. */
 import { LINEAGE_FILE } from '../../core/archive/layout.ts';
-import { type Lineage, MAX_LINEAGE_ITEMS } from '../../core/histories/lineage.ts';
+import { type Lineage, MAX_LINEAGE_ITEMS } from '../../core/lineage/lineage.ts';
 import { StoreError } from '../../ports/snapshot-store.ts';
 import { type ArchiveStore, collect } from '../archive/archive-store.ts';
 

@@ -1,7 +1,7 @@
 /** Executes the steps that search the backup destination, and that block and unblock writes. */
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
-import { searchPod } from '../../core/histories/search.ts';
+import { searchPod } from '../../core/lineage/search.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { WRITE_BLOCK } from '../../ports/etcd.ts';
 import { isKubeError, isWebhookDown, REJECTION_REASONS, resources } from '../../ports/kube.ts';

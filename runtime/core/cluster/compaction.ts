@@ -8,7 +8,7 @@ import { databaseLimitOfVolume } from '../../../api/default-quota.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { spaceOf, volumeBytes } from './alarms.ts';
 import type { Instant } from './fact.ts';
-import type { History, HistorySample } from './observed.ts';
+import type { CompactionSample, CompactionStats } from './observed.ts';
 import type { ClusterState, Slot } from './state.ts';
 
 const MIB = 1n << 20n;
@@ -17,14 +17,14 @@ export const SAMPLE_INTERVAL_MS = 5 * 60_000;
 const COMPACTION_OVERDUE_MS = 2 * 3_600_000;
 
 /** Whether to take a sample. A database that changes quickly is sampled more often, and a nearly empty one never. */
-export const needsSample = (history: History | undefined, inUse: bigint, now: Instant): boolean => {
+export const needsSample = (history: CompactionStats | undefined, inUse: bigint, now: Instant): boolean => {
   if (history === undefined) return inUse >= MIB;
   const { last } = history;
   const change = inUse > last.inUse ? inUse - last.inUse : last.inUse - inUse;
   return now - last.at >= SAMPLE_INTERVAL_MS || (change >= MIB && change * 20n >= last.inUse);
 };
 
-export const addSample = (history: History | undefined, sample: HistorySample): History => {
+export const addSample = (history: CompactionStats | undefined, sample: CompactionSample): CompactionStats => {
   if (history?.last.clusterID !== sample.clusterID || history.last.compactRevision !== sample.compactRevision)
     return { last: sample, since: sample.at, bytes: 0n, wasReset: history !== undefined };
   const { last } = history;
@@ -45,7 +45,7 @@ const halfUsedLimit = (slot: Slot): bigint | undefined => {
   return space.inUse * 2n >= limit ? limit : undefined;
 };
 
-const isGrowing = ({ last, since, bytes }: History, limit: bigint): boolean =>
+const isGrowing = ({ last, since, bytes }: CompactionStats, limit: bigint): boolean =>
   bytes * 10n >= limit && (last.compactRevision === 0n || last.at - since >= COMPACTION_OVERDUE_MS);
 
 /**

@@ -1,10 +1,10 @@
 /** What the controller remembers between reconciles. It must work correctly after losing all of it in a restart. */
 import type { Latencies } from '../core/cluster/latency.ts';
-import type { History, Observed, WrittenEntries } from '../core/cluster/observed.ts';
-import { createPace } from '../core/report/late-news.ts';
+import type { CompactionStats, Observed, WrittenEntries } from '../core/cluster/observed.ts';
+import { createStatusThrottle } from '../core/report/status-throttle.ts';
 import type { KubeObject, Stored } from '../ports/kube.ts';
 
-export type Memory = {
+export type ProcessState = {
   /**
    * The highest revision that this process has observed, by `incarnationKey`. It is written to the volume as the
    * revision floor only when the member stops, because writing it earlier would cost an API request for every change to
@@ -14,7 +14,7 @@ export type Memory = {
   /** The last revision that this process observed for each cluster, by `clusterKey`. Reported on quorum loss. */
   readonly lastSeen: Map<string, NonNullable<Observed['lastSeen']>>;
   /** The uncompacted history of each cluster, by `clusterKey`, and when to repeat a sample that failed. */
-  readonly histories: Map<string, { readonly history: History | undefined; readonly retryAt?: number }>;
+  readonly compactions: Map<string, { readonly history: CompactionStats | undefined; readonly retryAt?: number }>;
   /** The comparison of each cluster's members, by `clusterKey`, with the Raft index of its last sample. */
   readonly latencies: Map<
     string,
@@ -38,7 +38,7 @@ export type Memory = {
    */
   readonly deleted: Set<string>;
   /** Spreads the status updates that can wait, across all clusters. */
-  readonly reserveLateNews: (now: number) => number;
+  readonly reserveStatusWrite: (now: number) => number;
   /** When provisioning the next volume early last failed for an EtcdMember. */
   readonly earlyVolumeFailedAt: WeakMap<Stored<KubeObject>, number>;
   /** The EtcdMembers whose image check was rejected. It is tried again after any change to the EtcdMember. */
@@ -48,28 +48,28 @@ export type Memory = {
 /** A copy of a namespace has incarnations of the same names. */
 export const incarnationKey = (namespace: string, name: string): string => `${namespace}/${name}`;
 
-export const createMemory = (): Memory => ({
+export const createProcessState = (): ProcessState => ({
   revisions: new Map(),
   lastSeen: new Map(),
-  histories: new Map(),
+  compactions: new Map(),
   latencies: new Map(),
   unresponsive: new Map(),
   authStatusCache: new Map(),
   fullNames: new Set(),
   deleted: new Set(),
-  reserveLateNews: createPace(),
+  reserveStatusWrite: createStatusThrottle(),
   earlyVolumeFailedAt: new WeakMap(),
   imageCheckRefused: new WeakSet(),
 });
 
-export const forgetCluster = (memory: Memory, key: string): void => {
-  const { lastSeen, histories, latencies, authStatusCache, fullNames } = memory;
-  for (const byCluster of [lastSeen, histories, latencies, authStatusCache, fullNames]) byCluster.delete(key);
+export const forgetCluster = (state: ProcessState, key: string): void => {
+  const { lastSeen, compactions, latencies, authStatusCache, fullNames } = state;
+  for (const byCluster of [lastSeen, compactions, latencies, authStatusCache, fullNames]) byCluster.delete(key);
 };
 
 const MAX_TRACKED_DELETIONS = 2_000;
 
-export const rememberDeletion = ({ deleted }: Memory, uid: string): void => {
+export const rememberDeletion = ({ deleted }: ProcessState, uid: string): void => {
   deleted.add(uid);
   // Evict the oldest entries (a Set keeps insertion order), whose watch events arrived long ago.
   for (const old of deleted) {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { SAMPLE_INTERVAL_MS } from '../../core/cluster/compaction.ts';
 import { known } from '../../core/cluster/fact.ts';
-import { SAMPLE_INTERVAL_MS } from '../../core/cluster/history.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
 import type { ControllerContext } from '../context.ts';
-import { observeHistory } from './history.ts';
+import { observeCompaction } from './compaction.ts';
 
 it('tries an unreachable metrics port only once per interval, and assumes nothing', async () => {
   let now = 0;
@@ -14,7 +14,7 @@ it('tries an unreachable metrics port only once per interval, and assumes nothin
     return Promise.reject(new Error('unreachable'));
   };
   const ctx = {
-    memory: { histories: new Map() },
+    state: { compactions: new Map() },
     clock: { now: () => now },
     probe: { metrics },
   } as unknown as ControllerContext;
@@ -22,7 +22,7 @@ it('tries an unreachable metrics port only once per interval, and assumes nothin
   const pods = [{ ip: '10.0.0.1', etcd: known(status) }];
   const counts: number[] = [];
   for (now of [0, SAMPLE_INTERVAL_MS - 1, SAMPLE_INTERVAL_MS]) {
-    const history = await observeHistory(ctx, { namespace: 'a', name: 'demo' }, pods, new AbortController().signal);
+    const history = await observeCompaction(ctx, { namespace: 'a', name: 'demo' }, pods, new AbortController().signal);
     assert.equal(history, undefined);
     counts.push(requests);
   }

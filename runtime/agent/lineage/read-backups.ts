@@ -3,7 +3,7 @@ import type { StoredBackups, StoredHistory } from '../../../api/backup/histories
 import { KeyUnusable } from '../../adapters/encryption-keys.ts';
 import { type ArchiveObject, inLogOrder, isBase } from '../../core/archive/layout.ts';
 import { findWindows, toArchiveWindow } from '../../core/archive/windows.ts';
-import { type FoundSnapshot, summarizeHistory } from '../../core/histories/summary.ts';
+import { type FoundSnapshot, summarizeHistory } from '../../core/lineage/summary.ts';
 import { BACKUPS_REQUEST_ENV, type BackupsRequest } from '../../core/store/archive.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
 import { type SnapshotStore, StoreError } from '../../ports/snapshot-store.ts';

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseObserved } from '../../../test/scenarios/notation.ts';
-import { addSample, historyWarning, needsSample, SAMPLE_INTERVAL_MS } from './history.ts';
-import type { History } from './observed.ts';
+import { addSample, historyWarning, needsSample, SAMPLE_INTERVAL_MS } from './compaction.ts';
+import type { CompactionStats } from './observed.ts';
 import { classify } from './state.ts';
 
 const MIB = 1n << 20n;
 type Row = readonly [minute: number, inUseMiB: number, revision: number, keys: number, compacted?: number];
 
-const historyOf = (rows: readonly Row[], clusterID = 'c1', start?: History): History | undefined =>
-  rows.reduce<History | undefined>(
+const historyOf = (rows: readonly Row[], clusterID = 'c1', start?: CompactionStats): CompactionStats | undefined =>
+  rows.reduce<CompactionStats | undefined>(
     (history, [minute, inUse, revision, keys, compacted = 0]) =>
       addSample(history, {
         clusterID,
@@ -23,7 +23,7 @@ const historyOf = (rows: readonly Row[], clusterID = 'c1', start?: History): His
   );
 
 /** The warning for a single member with a quota of 100 MiB. */
-const warningFor = (history: History | undefined, capacity = '10Gi'): string | undefined => {
+const warningFor = (history: CompactionStats | undefined, capacity = '10Gi'): string | undefined => {
   const size = (history?.last.inUse ?? 70n * MIB) / MIB;
   const observed = parseObserved(`
     formed c1

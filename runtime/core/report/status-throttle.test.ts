@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { createPace, isLateNews } from './late-news.ts';
+import { canBeThrottled, createStatusThrottle } from './status-throttle.ts';
 
 const since = '2026-01-01T00:00:00Z';
 const status = (ready: string, degraded: string, more: object = {}) => ({
@@ -14,7 +14,7 @@ const status = (ready: string, degraded: string, more: object = {}) => ({
 
 it('lets only a new description of an old problem wait', () => {
   const waits = (before: object, after: object, minutes = 5) =>
-    isLateNews(before, [[before, after]], Date.parse(since) + minutes * 60_000);
+    canBeThrottled(before, [[before, after]], Date.parse(since) + minutes * 60_000);
   const stuck = status('False', 'False');
   assert.equal(waits(stuck, status('False', 'True', { phase: 'Degraded' })), true);
   assert.equal(waits(stuck, status('False', 'True'), 1), false);
@@ -25,7 +25,7 @@ it('lets only a new description of an old problem wait', () => {
 });
 
 it('delays no update of a few clusters, and spreads those of many', () => {
-  const reserve = createPace();
+  const reserve = createStatusThrottle();
   const times = Array.from({ length: 23 }, () => reserve(100_000));
   assert.deepEqual(times.slice(19), [100_000, 102_000, 104_000, 106_000]);
   assert.equal(reserve(200_000), 200_000);

@@ -21,7 +21,7 @@ const facts = (status: Status): unknown => [
 ];
 
 /** Whether the cluster has long been reported as not ready, and the updates only describe that differently. */
-export const isLateNews = (
+export const canBeThrottled = (
   quorum: Status,
   updates: readonly (readonly [before: Status, after: Status])[],
   now: Instant,
@@ -34,7 +34,7 @@ const BURST = 20;
 const INTERVAL_MS = 2_000;
 
 /** Returns a function that reserves the time for one update. */
-export const createPace = (): ((now: number) => number) => {
+export const createStatusThrottle = (): ((now: number) => number) => {
   let last = Number.NEGATIVE_INFINITY;
   return (now) => {
     last = Math.max(last, now - BURST * INTERVAL_MS) + INTERVAL_MS;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { MARKER_KINDS } from '../../core/archive/layout.ts';
-import { readSearchReport } from '../../core/histories/search.ts';
+import { readSearchReport } from '../../core/lineage/search.ts';
 import { ARCHIVE_URI, type Cluster, type Destination, openDestination, revisionOf } from './histories.fixture.ts';
 
 const RESTORE = { ifExists: 'Restore' } as const;

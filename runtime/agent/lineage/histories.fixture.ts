@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { parseKeyValue } from '../../adapters/etcd/key-values.ts';
 import { systemClock } from '../../adapters/system-clock.ts';
 import { baseName } from '../../core/archive/layout.ts';
-import type { SearchReport, SearchRequest } from '../../core/histories/search.ts';
+import type { SearchReport, SearchRequest } from '../../core/lineage/search.ts';
 import type { Ancestry } from '../../core/store/archive.ts';
 import { manifestKey, manifestText } from '../../core/store/manifest.ts';
 import type { Clock } from '../../ports/clock.ts';

@@ -2,7 +2,7 @@
 
 import type { StoredBackups, StoredHistory } from '../../../api/backup/histories.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
-import { extendLineage, findOtherHistory, type Lineage } from '../../core/histories/lineage.ts';
+import { extendLineage, findOtherHistory, type Lineage } from '../../core/lineage/lineage.ts';
 import type { ArchiverRequest } from '../../core/store/archive.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
 import type { SnapshotStore } from '../../ports/snapshot-store.ts';
