@@ -101,6 +101,7 @@ export type EtcdQuorumFurthestKind = 'Survivor' | 'Snapshot' | 'Archive';
  */
 export type EtcdQuorumCaChangePhase = 'TrustingBoth' | 'Announcing' | 'Delivering' | 'DroppingOld';
 export type EtcdQuorumCaChangeCertificate = 'server' | 'client' | 'peer' | 'consumer' | 'gateway';
+export type EtcdQuorumPendingTLS = 'Client' | 'Mutual' | 'Peer';
 /**
  * Its state before. A member that was Failing with the previous settings does not end the attempt by failing again.
  */
@@ -2364,7 +2365,7 @@ export interface EtcdQuorumOperation {
   cause?: string;
 }
 /**
- * The settings with which all members last served. While the spec differs, at most one member starts with the spec's settings, and any other new Pod gets these. Only the operator may write them.
+ * The current revision, with which all members last served. While the spec differs, only a canary starts with the spec's settings, and any other new Pod gets these. Only the operator may write them.
  */
 export interface EtcdQuorumServedSettings {
   /**
@@ -2399,6 +2400,14 @@ export interface EtcdQuorumServedSettings {
    * As spec.template.spec of an EtcdMember.
    */
   pod: object;
+  /**
+   * As spec.template.metadata of an EtcdMember, without the label that names the member.
+   */
+  metadata?: object;
+  /**
+   * As spec.helperTemplate of an EtcdMember.
+   */
+  helperTemplate?: object;
 }
 export interface EtcdQuorumTrialMember {
   /**
@@ -2839,9 +2848,13 @@ export interface EtcdQuorumStatus {
    */
   operation?: EtcdQuorumOperation;
   /**
-   * The settings with which all members last served. While the spec differs, at most one member starts with the spec's settings, and any other new Pod gets these. Only the operator may write them.
+   * The current revision, with which all members last served. While the spec differs, only a canary starts with the spec's settings, and any other new Pod gets these. Only the operator may write them.
    */
   servedSettings?: EtcdQuorumServedSettings;
+  /**
+   * The parts of spec.tls that have not taken effect, because no member uses them or is about to. Mutual is the requirement of a client certificate.
+   */
+  pendingTLS?: EtcdQuorumPendingTLS[];
   /**
    * The attempt to start members with settings that differ from servedSettings.
    */

@@ -1176,7 +1176,7 @@ spec:
                 servedSettings:
                   type: object
                   description: >-
-                    The settings with which all members last served. While the spec differs, at most one member starts
+                    The current revision, with which all members last served. While the spec differs, only a canary starts
                     with the spec's settings, and any other new Pod gets these. Only the operator may write them.
                   required: [restartHash, version, pod]
                   properties:
@@ -1188,6 +1188,15 @@ spec:
                     tls: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.tls of an EtcdMember.}
                     jwt: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.jwt of an EtcdMember.}
                     pod: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.template.spec of an EtcdMember.}
+                    metadata: {type: object, x-kubernetes-preserve-unknown-fields: true, description: 'As spec.template.metadata of an EtcdMember, without the label that names the member.'}
+                    helperTemplate: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.helperTemplate of an EtcdMember.}
+                pendingTLS:
+                  type: array
+                  maxItems: 3
+                  description: >-
+                    The parts of spec.tls that have not taken effect, because no member uses them or is about to. Mutual
+                    is the requirement of a client certificate.
+                  items: {type: string, enum: [Client, Mutual, Peer]}
                 trial:
                   type: object
                   description: The attempt to start members with settings that differ from servedSettings.

@@ -84,6 +84,7 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
     voters: listMemberNames(s, false) ?? before.voters,
     learners: listMemberNames(s, true) ?? before.learners,
     missingMembers: missing.length === 0 ? undefined : [...missing],
+    pendingTLS: undefined,
     previousVolumes: previousVolumeNames(s, step),
     takingOver: currentRecord(s),
     ...settingsRecords(s),

@@ -45,6 +45,7 @@ const FIELDS = {
   missingMembers: ESSENTIAL,
   observedGeneration: ESSENTIAL,
   phase: ESSENTIAL,
+  pendingTLS: ESSENTIAL,
   previousVolumes: ESSENTIAL,
   snapshots: ESSENTIAL,
   survivors: ESSENTIAL,
