@@ -12,7 +12,12 @@ import { createBackupMetrics } from '../../runtime/controllers/snapshots/backup-
 import { root } from '../../scripts/release/bundle.ts';
 import { project } from '../../scripts/release/names.ts';
 
-type Rule = { readonly alert: string; readonly expr: string; readonly annotations: { readonly runbook_url: string } };
+type Rule = {
+  readonly alert: string;
+  readonly expr: string;
+  readonly labels: { readonly severity: string };
+  readonly annotations: { readonly runbook_url: string };
+};
 
 const { groups } = parse(await readFile(join(root, 'deploy/monitoring/rules.yaml'), 'utf8')) as {
   groups: { rules: Rule[] }[];
@@ -37,6 +42,14 @@ test('each section of docs/alerts.md links to a runbook', async () => {
   for (const section of sections) assert.match(section, /\]\((runbooks\/|guides\/disaster-recovery\.md)/);
 });
 
+test('a critical alert reads the Available condition of each cluster', () => {
+  const { expr = '', labels } = rules.find(({ alert }) => alert === 'EtcdClusterUnavailable') ?? {};
+  assert.equal(labels?.severity, 'critical');
+  assert.match(expr, /condition="Available=False"/);
+  // In a large fleet some cluster is always restarting, which would keep a shared timer running.
+  assert.match(expr, /^max by \(namespace, cluster\) /);
+});
+
 test('the alerts use only operator metrics and labels that exist', async () => {
   const { registry } = createMetrics();
   createBackupMetrics(registry);
@@ -46,7 +59,7 @@ test('the alerts use only operator metrics and labels that exist', async () => {
     for (const [, name = '', filter = ''] of expr.matchAll(/(etcd_operator_\w+)(?:\{([^}]*)\})?/g)) {
       const metric = registry.getSingleMetric(name) as { readonly labelNames?: readonly string[] } | undefined;
       assert.ok(metric, `${alert} uses ${name}, which does not exist`);
-      for (const [, label = ''] of filter.matchAll(/(\w+)=/g)) {
+      for (const [, label = ''] of filter.matchAll(/(\w+)[=!][=~]?"/g)) {
         assert.ok(metric.labelNames?.includes(label), `${alert}: ${name} has no label ${label}`);
       }
     }

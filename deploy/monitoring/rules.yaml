@@ -10,6 +10,21 @@ groups:
         annotations:
           summary: "{{ $value }} etcd clusters have lost quorum and are not serving clients"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdquorumlost
+      # Each cluster has its own timer, which a change of phase does not reset. The first clause leaves out the clusters
+      # that EtcdQuorumLost already pages for. The second adds 25 minutes to the wait for a bootstrap or restore, which
+      # can take that long, and for a cluster whose availability is unknown.
+      - alert: EtcdClusterUnavailable
+        expr: >-
+          max by (namespace, cluster) (
+          (etcd_operator_cluster_outage unless (etcd_operator_cluster_outage{phase="QuorumLost"}
+          and on () ALERTS{alertname="EtcdQuorumLost",alertstate="firing"}))
+          and on (namespace, cluster) (etcd_operator_cluster_outage offset 25m
+          or etcd_operator_cluster_outage{condition="Available=False",phase!~"Pending|Bootstrapping|Restoring"}))
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ $labels.cluster }} is not available to clients"
+          runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclusterunavailable
       - alert: EtcdClusterNeedsDecision
         expr: max by (reason) (etcd_operator_cluster_conditions{type="Stalled",status="True"}) > 0
         for: 5m

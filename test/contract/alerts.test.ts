@@ -61,6 +61,18 @@ const historySeries = (
 
 const ofSchedule = (metric: string): string => `etcd_operator_${metric}{namespace="shop",schedule="orders"}`;
 
+const outage = (phase: string, { cluster = 'orders', available = 'False' } = {}): string =>
+  `etcd_operator_cluster_outage{namespace="shop",cluster="${cluster}",phase="${phase}",condition="Available=${available}"}`;
+
+const unavailable = (firesAfter: number, problem: Series, harmless: Series): Case => ({
+  alert: 'EtcdClusterUnavailable',
+  problem,
+  firesAfter,
+  labels: { namespace: 'shop', cluster: 'orders' },
+  summary: 'shop/orders is not available to clients',
+  harmless,
+});
+
 const cases: readonly Case[] = [
   {
     alert: 'EtcdQuorumLost',
@@ -69,6 +81,40 @@ const cases: readonly Case[] = [
     summary: '2 etcd clusters have lost quorum and are not serving clients',
     harmless: { 'etcd_operator_clusters{phase="Updating"}': '2x30', 'etcd_operator_clusters{phase="Paused"}': '1x30' },
   },
+  // In the harmless series, some cluster is down at all times, but none for long.
+  unavailable(
+    5,
+    { [outage('Degraded')]: '_x10 1x20' },
+    Object.fromEntries(
+      [8, 11, 14, 17, 20].map((at) => [outage('Updating', { cluster: `c${at}` }), `_x${at} 1x3 stale`]),
+    ),
+  ),
+  // A quorum loss that is too short for EtcdQuorumLost does not reset the timer.
+  unavailable(
+    5,
+    {
+      [outage('Degraded')]: '_x10 1 1 stale 1x20',
+      [outage('QuorumLost')]: '_x12 1 stale',
+      'etcd_operator_clusters{phase="QuorumLost"}': '_x12 1 stale',
+    },
+    {},
+  ),
+  // EtcdQuorumLost pages for the other cluster, so only this one gets an alert.
+  unavailable(
+    5,
+    {
+      [outage('Failed')]: '_x10 1x20',
+      [outage('QuorumLost', { cluster: 'other' })]: '1x30',
+      'etcd_operator_clusters{phase="QuorumLost"}': '1x30',
+    },
+    {},
+  ),
+  ...[
+    outage('Pending'),
+    outage('Bootstrapping'),
+    outage('Restoring'),
+    outage('Degraded', { available: 'Unknown' }),
+  ].map((series) => unavailable(30, { [series]: '_x10 1x40' }, { [series]: '_x10 1x28 stale' })),
   {
     alert: 'EtcdClusterNeedsDecision',
     problem: { [condition('Stalled', 'UpgradeRefused')]: '_x10 1x20' },

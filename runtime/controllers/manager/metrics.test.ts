@@ -80,6 +80,49 @@ describe('cluster metrics', () => {
   });
 });
 
+describe('the outage metric', () => {
+  const cluster = (status: string, reason: string, phase = 'Degraded', replicas = 1): EtcdQuorum =>
+    ({
+      metadata: { namespace: 'shop', name: 'orders' },
+      spec: { replicas },
+      status: { phase, conditions: [{ type: 'Available', status, reason }] },
+    }) as EtcdQuorum;
+  const refused = cluster('False', 'PodRefused');
+  const outages = async (latest: EtcdQuorum): Promise<string[]> => {
+    const metrics = createMetrics();
+    updateClusterMetrics(metrics, [refused], now);
+    updateClusterMetrics(metrics, [latest], now);
+    return (await metrics.registry.metrics()).match(/(?<=^etcd_operator_cluster_outage)\{.*/gm) ?? [];
+  };
+
+  const reported: readonly [what: string, quorum: EtcdQuorum, phase: string, available: string][] = [
+    ['whose Pod is refused', refused, 'Degraded', 'False'],
+    ['that is suspended', { ...refused, spec: { ...refused.spec, suspend: true } }, 'Degraded', 'False'],
+    ['that has not left a pause as requested', cluster('False', 'Paused', 'Paused'), 'Paused', 'False'],
+    ['that cannot be checked', cluster('Unknown', 'TLSHandshakeFailed'), 'Degraded', 'Unknown'],
+    ['without a status', { ...refused, status: {} }, 'Pending', 'Unknown'],
+  ];
+  for (const [what, quorum, phase, available] of reported) {
+    it(`names a cluster ${what}`, async () => {
+      assert.deepEqual(await outages(quorum), [
+        `{namespace="shop",cluster="orders",phase="${phase}",condition="Available=${available}"} 1`,
+      ]);
+    });
+  }
+
+  const omitted: Readonly<Record<string, EtcdQuorum>> = {
+    'that serves again': cluster('True', 'QuorumAvailable'),
+    'that is paused': cluster('False', 'Paused', 'Paused', 0),
+    'that is stopping for a pause': cluster('False', 'Leaving', 'Shrinking', 0),
+    'whose EtcdCluster is being deleted': cluster('False', 'Deleting'),
+    'whose EtcdQuorum is being deleted': { ...refused, metadata: { deletionTimestamp: '2030-01-01T00:00:00Z' } },
+    'whose data another operator serves': cluster('Unknown', 'TakeoverConsent', 'Pending'),
+  };
+  for (const [what, quorum] of Object.entries(omitted)) {
+    it(`omits a cluster ${what}`, async () => assert.deepEqual(await outages(quorum), []));
+  }
+});
+
 describe('work queue metrics', () => {
   it('show whether keys are waiting behind their own namespace or behind others', async () => {
     const metrics = createMetrics();

@@ -1,14 +1,14 @@
 /**
  * The controller's Prometheus metrics. Most labels have a fixed set of values. The exceptions are the cluster and
- * Secret names on certificate expiry, which alerts must include, and the names of EtcdPolicies and of suspended or
- * badly placed clusters, of which there are few.
+ * Secret names on certificate expiry, which alerts must include, and the names of EtcdPolicies and of unavailable,
+ * suspended or badly placed clusters, of which there are few.
  */
 
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdUser } from '../../../api/generated/etcduser.gen.ts';
-import { reasonsWith } from '../../../api/reason-traits.ts';
+import { hasTrait, reasonsWith } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { quantityToNumber } from '../../../api/util/quantity.ts';
 import { recordedChange } from '../../core/report/changes.ts';
@@ -96,6 +96,12 @@ export const createMetrics = () => {
       name: 'etcd_operator_cluster_conditions',
       help: 'Number of clusters by condition type, status and reason.',
       labelNames: ['type', 'status', 'reason'] as const,
+      registers,
+    }),
+    outage: new Gauge({
+      name: 'etcd_operator_cluster_outage',
+      help: '1 for each cluster that should serve clients, but whose Available condition is False or Unknown. Absent for the others.',
+      labelNames: ['namespace', 'cluster', 'phase', 'condition'] as const,
       registers,
     }),
     placementAtRisk: new Gauge({
@@ -230,11 +236,24 @@ export const createMetrics = () => {
   return metrics;
 };
 
-const updateNamedClusters = ({ placementAtRisk, suspended }: Metrics, quorums: readonly EtcdQuorum[]): void => {
-  placementAtRisk.reset();
-  suspended.reset();
-  for (const { metadata, spec, status } of quorums) {
+/** The Available condition of a cluster that should serve clients but is not known to, such as `Available=False`. */
+const outageCondition = ({ metadata, spec, status }: EtcdQuorum): string | undefined => {
+  const { status: available = 'Unknown', reason = '' } =
+    status?.conditions?.find(({ type }) => type === 'Available') ?? {};
+  const isStoppedByUser =
+    spec.replicas === 0 || metadata.deletionTimestamp !== undefined || reason === ('Deleting' satisfies Reason);
+  // A cluster can wait for days to take over from another operator, whose members serve the clients meanwhile.
+  const isServedByOthers = available === 'Unknown' && hasTrait(reason, 'dataElsewhere');
+  return available === 'True' || isStoppedByUser || isServedByOthers ? undefined : `Available=${available}`;
+};
+
+const updateNamedClusters = ({ outage, placementAtRisk, suspended }: Metrics, quorums: readonly EtcdQuorum[]): void => {
+  for (const gauge of [outage, placementAtRisk, suspended]) gauge.reset();
+  for (const quorum of quorums) {
+    const { metadata, spec, status } = quorum;
     const labels = { namespace: metadata.namespace ?? '', cluster: metadata.name ?? '' };
+    const condition = outageCondition(quorum);
+    if (condition !== undefined) outage.set({ ...labels, phase: status?.phase ?? 'Pending', condition }, 1);
     const placement = status?.conditions?.find(({ type }) => type === 'PlacementHealthy');
     if (placement?.status === 'False') placementAtRisk.set({ ...labels, reason: placement.reason }, 1);
     if (spec.suspend === true) suspended.set(labels, 1);
