@@ -1,6 +1,7 @@
 /** Formats the output of `explain`: the cause, then the suggested actions, then events and the last decision. */
 
 import { etcdUserName } from '../../api/users.ts';
+import { isAllWell } from '../cluster/health.ts';
 import { formatCause, headText, notShownText, reasonText, remarksText } from '../cluster/status-text.ts';
 import { formatGrants } from '../cluster/users.ts';
 import { ago, colourize, labelled, type Page, sections, type Tone, wrap } from '../util/terminal.ts';
@@ -94,9 +95,9 @@ const eventsText = (page: Page, { events }: ClusterExplanation, now: number): st
     : [colourize(page, 'bold', 'Recent events'), ...events.flatMap((event) => eventText(page, now, event))];
 
 export const explanationText = (page: Page, explanation: ClusterExplanation): string => {
-  const { at, actions, meaning, notShown, pages, remarks, runtimeProblem = '', state } = explanation;
+  const { at, actions, meaning, notShown, pages, remarks, runtimeProblem = '' } = explanation;
   const now = Date.parse(at);
-  const needsNoAction = (state === 'Healthy' || state === 'Paused') && actions.length === 0;
+  const needsNoAction = isAllWell(explanation) && actions.length === 0;
   return sections(
     runtimeProblem === '' ? [] : wrap(runtimeProblem, page.width).map((line) => colourize(page, 'bad', line)),
     headText(page, explanation),

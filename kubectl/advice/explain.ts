@@ -7,7 +7,14 @@ import { REASONS, type Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { isArchiveSuspended, isComparingVolumes, observedArchive } from '../cluster/archive.ts';
 import { type RecoveryChoice, recoveryOptions } from '../cluster/details.ts';
-import { type Cause, causeOf, mergeConditions, type State } from '../cluster/health.ts';
+import {
+  type Cause,
+  type ClusterHealth,
+  causeOf,
+  mergeConditions,
+  type State,
+  unmentionedWarnings,
+} from '../cluster/health.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCauses, type ObservedCluster } from '../cluster/observed.ts';
 import { type RestoreRemark, restoreRemarks } from '../cluster/restore-remarks.ts';
 import { buildStatus, type ClusterStatus, OUTPUT_VERSION } from '../cluster/status.ts';
@@ -30,7 +37,7 @@ export type EventSummary = {
   readonly count: number;
 };
 
-export type ClusterExplanation = {
+export type ClusterExplanation = Pick<ClusterHealth, 'needsUser'> & {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'ClusterExplanation';
   readonly name: string;
@@ -279,6 +286,8 @@ export const buildExplanation = (
   const unreadyUsers = status.users?.filter(({ ready }) => !ready) ?? [];
   const aboutBackups = backupRemarks(observed, status);
   const aboutRestores = restoreRemarks(observed);
+  // Placement and these backup problems have their own remarks and remedies.
+  const warnings = unmentionedWarnings(status, [status.placement, ...aboutBackups]);
   const restoreRemedies = (reason: Reason): Remedy[] =>
     aboutRestores.filter(({ remark }) => remark.reason === reason).map((one) => restoreRemedy(one, about, kubectl));
   const remedies: Remedy[] = [
@@ -289,7 +298,7 @@ export const buildExplanation = (
     ...restoreRemedies('RestoreFailed'),
     ...unreadyUsers.slice(0, MAX_EXPLAINED_USERS).map((user) => userRemedy(user, kubectl)),
     ...placementRemedies(status, kubectl),
-    ...aboutBackups.map(({ reason }) => remedyFor(reason, about, kubectl)),
+    ...[...warnings, ...aboutBackups].map(({ reason }) => remedyFor(reason, about, kubectl)),
   ];
   const consents = recoveryOptions(waitsFor?.details);
   return {
@@ -303,6 +312,7 @@ export const buildExplanation = (
       serving: status.serving,
       sentence,
       waitsFor,
+      needsUser: status.needsUser,
       runtimeProblem: operatorProblem,
       // A member without a Pod is reported as starting, but waiting does not help while the cluster is suspended.
       meaning:
@@ -312,7 +322,7 @@ export const buildExplanation = (
     }),
     troubles,
     ...(unreadyUsers.length === 0 ? {} : { unreadyUsers }),
-    remarks: [...status.remarks, ...aboutBackups],
+    remarks: [...status.remarks, ...unmentionedWarnings({ warnings }, status.remarks), ...aboutBackups],
     actions: unique(
       remedies.flatMap(({ actions }) => actions),
       // Several fields may need an edit, and one must not hide another.

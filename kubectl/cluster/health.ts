@@ -9,6 +9,7 @@ import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { pluralize } from '../../api/util/pluralize.ts';
 import { adoptedMembers } from './adopted.ts';
 import { crossplaneDetails, type Details, quorumDetails } from './details.ts';
+import { conditionsNeedingUser } from './needs-user.ts';
 
 /** From worst to best. */
 export const STATES = [
@@ -70,7 +71,21 @@ export type ClusterHealth = {
   readonly sentence: string;
   /** What the operator or the cluster is waiting for. Absent in steady state. */
   readonly waitsFor?: Cause;
+  /** Other conditions that need the user, which even a healthy cluster can have. Absent if there are none. */
+  readonly warnings?: readonly Cause[];
+  /** Set if waiting is not enough, because the cluster is stalled or another condition needs the user. */
+  readonly needsUser?: true;
 };
+
+/** The only case in which a command may say that no action is needed. */
+export const isAllWell = ({ state, needsUser }: Pick<ClusterHealth, 'state' | 'needsUser'>): boolean =>
+  (state === 'Healthy' || state === 'Paused') && needsUser !== true;
+
+/** The warnings whose reason is not among those that an output shows anyway. */
+export const unmentionedWarnings = (
+  { warnings = [] }: Pick<ClusterHealth, 'warnings'>,
+  shown: readonly (Cause | undefined)[],
+): Cause[] => warnings.filter(({ reason }) => !shown.some((cause) => cause?.reason === reason));
 
 export const causeOf = (condition: Condition): Cause => ({
   reason: condition.reason,
@@ -98,21 +113,32 @@ const SPEC_CHANGED = {
   message: 'the spec was edited, and the operator has not started the change yet',
 } as const;
 
+const findFalse = (conditions: readonly Condition[], type: ConditionType): Condition | undefined =>
+  conditions.find((condition) => condition.type === type && condition.status === 'False');
+
 /**
  * Merges the conditions of both objects. The EtcdQuorum takes precedence because the EtcdCluster only copies it, and
  * lags by minutes while Crossplane's circuit breaker is open. Only the EtcdCluster has the functions' conditions,
- * including whether an edit was rejected.
+ * including whether an edit was rejected. `Synced` and `CertificatesValid` are more than copies, so a failure on either
+ * object counts: for example, only the EtcdCluster reports that cert-manager cannot renew a valid certificate.
  */
 export const mergeConditions = (etcdCluster: EtcdCluster | undefined, quorum: EtcdQuorum | undefined): Conditions => {
   // The EtcdCluster's Ready condition comes from Crossplane, which only counts ready objects.
   const copied = (etcdCluster?.status?.conditions ?? [])
     .filter(({ type }) => type !== 'Ready')
-    .map((one) => ({ ...one, details: crossplaneDetails(one) }));
+    .map((condition) => ({ ...condition, details: crossplaneDetails(condition) }));
   const own = (quorum?.status?.conditions ?? [])
     .filter(({ type }) => type !== 'Synced')
-    .map((one) => ({ ...one, details: quorum && quorumDetails(quorum, one) }));
-  const refusal = copied.find(({ type, status }) => type === 'Accepted' && status === 'False');
-  const all = new Map<string, Condition>([...copied, ...own].map((one) => [one.type, one]));
+    .map((condition) => ({ ...condition, details: quorum && quorumDetails(quorum, condition) }));
+  const all = new Map<string, Condition>([...copied, ...own].map((condition) => [condition.type, condition]));
+  const notIssued = findFalse(copied, 'CertificatesValid');
+  if (notIssued !== undefined && all.get('CertificatesValid')?.status !== 'False')
+    all.set('CertificatesValid', notIssued);
+  // A failure of the controller also makes the cluster Degraded or unavailable, and those conditions say more.
+  const notSynced = findFalse(quorum?.status?.conditions ?? [], 'Synced');
+  const isUnexplained = all.get('Available')?.status === 'True' && all.get('Degraded')?.status !== 'True';
+  if (notSynced !== undefined && isUnexplained && all.get('Synced')?.status === 'True') all.set('Synced', notSynced);
+  const refusal = findFalse(copied, 'Accepted');
   if (refusal !== undefined && all.get('Stalled')?.status !== 'True') {
     all.set('Stalled', { ...refusal, type: 'Stalled', status: 'True' });
   }
@@ -299,11 +325,12 @@ const assess = (input: HealthInput, conditions: Conditions, serving: boolean | u
     return { state: 'Unknown', summary: UNKNOWN, cause };
   }
   const edited = progressing?.reason === SPEC_CHANGED.reason ? progressing : undefined;
+  const ready = conditions.get('Ready');
   // Ready reports what is missing, whereas Available only reports that there is no quorum.
   return {
     state: 'NotServing',
     summary: describeOutage(input),
-    cause: optionalCause(edited ?? conditions.get('Ready') ?? available),
+    cause: optionalCause(edited ?? (ready?.status === 'True' ? undefined : ready) ?? available),
   };
 };
 
@@ -323,18 +350,34 @@ const assessStaleStatus = (input: HealthInput): Assessment | undefined => {
       };
 };
 
+/** During an outage or a deletion, other problems would only distract, and many of them are its consequences. */
+const findProblems = (conditions: Conditions, { state, cause }: Assessment): Cause[] => {
+  if (state === 'NotServing' || state === 'Unknown' || state === 'Deleting') return [];
+  const problems = conditionsNeedingUser(conditions, { hasCause: cause !== undefined }).map(causeOf);
+  // Several conditions can report the same reason.
+  return problems.filter((problem) => problem === problems.find(({ reason }) => reason === problem.reason));
+};
+
 export const evaluateHealth = (input: HealthInput): ClusterHealth => {
   const conditions = mergeConditions(input.etcdCluster, input.quorum);
   const available = conditions.get('Available')?.status;
   const stale = available === 'True' ? assessStaleStatus(input) : undefined;
   const serving =
     stale === undefined && available !== undefined && available !== 'Unknown' ? available === 'True' : undefined;
-  const { state, summary, cause } = stale ?? assess(input, conditions, serving);
+  const assessment = stale ?? assess(input, conditions, serving);
+  const { state, summary, cause } = assessment;
+  const problems = findProblems(conditions, assessment);
+  const warnings = problems.filter(({ reason }) => reason !== cause?.reason);
+  const needsUser = state !== 'Deleting' && (conditions.get('Stalled')?.status === 'True' || problems.length > 0);
   return {
     state,
     serving,
     sentence: `${input.name} ${summary}.`,
-    ...omitUndefined({ waitsFor: cause }),
+    ...omitUndefined({
+      waitsFor: cause,
+      warnings: warnings.length === 0 ? undefined : warnings,
+      needsUser: needsUser || undefined,
+    }),
   };
 };
 

@@ -18,7 +18,7 @@ import {
 import { ARCHIVING_SUSPENDED } from './archive.ts';
 import { archiveText } from './archive-text.ts';
 import { formatRetention } from './deleted.ts';
-import type { Cause, State } from './health.ts';
+import { type Cause, isAllWell, type State, unmentionedWarnings } from './health.ts';
 import { splitMessage } from './message.ts';
 import type { NotShown } from './observed.ts';
 import type { ClusterOverview, ClusterStatusList } from './overview.ts';
@@ -222,7 +222,9 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
   const placement = placementSummary(status);
   const losesData = status.remarks.some(({ reason }) => reason === ('Restoring' satisfies Reason));
   const hasUnreadyUser = status.serving !== false && status.users?.some(({ ready }) => !ready) === true;
-  const needsNoAction = (status.state === 'Healthy' || status.state === 'Paused') && !losesData && !hasUnreadyUser;
+  const needsNoAction = isAllWell(status) && !losesData && !hasUnreadyUser;
+  const problems = [status.backup, status.certificates, status.external, status.policies].map((part) => part?.problem);
+  const warnings = unmentionedWarnings(status, [...problems, status.placement, ...status.remarks]);
   return sections(
     headText(page, status),
     reasonText(page, status),
@@ -239,17 +241,25 @@ export const statusText = (page: Page, status: ClusterStatus, explain: string): 
       ...certificatesText(page, status, now),
       ...externalText(page, status, now),
       ...policiesText(page, status, now),
-      ...remarksText(page, status.remarks),
+      ...remarksText(page, [...status.remarks, ...warnings]),
     ],
     usersText(page, status),
     notShownText(page, status.notShown),
-    needsNoAction && status.placement?.healthy !== false ? [] : [`What you can do: ${explain}`],
+    needsNoAction ? [] : [`What you can do: ${explain}`],
   );
 };
 
+/** The one cause that a list has room for. */
+export const listedCause = ({
+  waitsFor,
+  warnings,
+}: Pick<ClusterOverview, 'waitsFor' | 'warnings'>): Cause | undefined => waitsFor ?? warnings?.[0];
+
 /** Omits the recovery options, which need the warnings that `explain` prints. */
-export const reasonSummary = ({ waitsFor }: ClusterOverview): string =>
-  waitsFor === undefined ? '' : `${waitsFor.reason}: ${splitMessage(waitsFor.message).facts.join('; ')}`;
+export const reasonSummary = (cluster: ClusterOverview): string => {
+  const cause = listedCause(cluster);
+  return cause === undefined ? '' : `${cause.reason}: ${splitMessage(cause.message).facts.join('; ')}`;
+};
 
 /** Lists deleted clusters with retained volumes, in case the user is looking for one of them. */
 const deletedText = ({ deleted = [], namespace }: ClusterStatusList): string[] =>

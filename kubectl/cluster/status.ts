@@ -19,6 +19,7 @@ import { isArchiveSuspended, observedArchive } from './archive.ts';
 import { memberDetails } from './details.ts';
 import {
   type Cause,
+  type ClusterHealth,
   type Conditions,
   causeOf,
   evaluateHealth,
@@ -65,7 +66,7 @@ export type Change = {
   readonly since?: string;
 };
 
-export type ClusterStatus = {
+export type ClusterStatus = Pick<ClusterHealth, 'warnings' | 'needsUser'> & {
   readonly apiVersion: typeof OUTPUT_VERSION;
   readonly kind: 'ClusterStatus';
   readonly name: string;
@@ -344,7 +345,7 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
     unreported,
     servingMembers: members?.filter((one) => one.serving).length,
   };
-  const { state, serving, sentence, waitsFor } = evaluateHealth(healthInput);
+  const { state, serving, sentence, waitsFor, warnings, needsUser } = evaluateHealth(healthInput);
   const certificateProblem = conditionProblem(conditions, 'CertificatesValid', 'False', 'CaChanging');
   const policyProblem = conditionProblem(conditions, 'PolicyCompliant', 'False');
   const matched = etcdCluster?.status?.policy?.matched;
@@ -370,6 +371,8 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
     sentence,
     ...omitUndefined({
       waitsFor,
+      warnings,
+      needsUser,
       version,
       wantedVersion: etcdCluster?.spec.version ?? quorum?.spec.version,
       clusterID,

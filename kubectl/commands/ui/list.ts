@@ -6,7 +6,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { pluralize } from '../../../api/util/pluralize.ts';
 import type { State } from '../../cluster/health.ts';
 import type { ClusterOverview, ClusterStatusList } from '../../cluster/overview.ts';
-import { STATE_LABELS } from '../../cluster/status-text.ts';
+import { listedCause, STATE_LABELS } from '../../cluster/status-text.ts';
 import { reasonTitle } from './words.ts';
 
 /** `status` reports a new cluster as not serving, which scripts rely on. Only the page distinguishes it from an outage. */
@@ -68,6 +68,9 @@ const GROUP_BY_STATE: Readonly<Record<DisplayState, StateGroup>> = {
   Suspended: 'Paused',
 };
 
+const groupOf = ({ displayState: state, needsUser }: ClusterRow): StateGroup =>
+  needsUser === true ? 'Needs attention' : GROUP_BY_STATE[state];
+
 export type ListFilter = { readonly text: string; readonly group: StateGroup };
 
 export const NO_FILTER: ListFilter = { text: '', group: 'All' };
@@ -92,10 +95,11 @@ export const matchesText = (text: string, fields: readonly string[]): boolean =>
 
 /** The text is matched against `namespace/name`, the state, the etcd version and the reason. */
 export const filterRows = (rows: readonly ClusterRow[], { text, group }: ListFilter): ClusterRow[] =>
-  rows.filter(({ namespace, name, displayState: state, version = '', waitsFor }) => {
-    const reason = waitsFor?.reason ?? '';
+  rows.filter((row) => {
+    const { namespace, name, displayState: state, version = '' } = row;
+    const reason = listedCause(row)?.reason ?? '';
     return (
-      (group === 'All' || GROUP_BY_STATE[state] === group) &&
+      (group === 'All' || groupOf(row) === group) &&
       matchesText(text, [`${namespace}/${name}`, stateLabel(state), version, reason, reasonTitle(reason)])
     );
   });

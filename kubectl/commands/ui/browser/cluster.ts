@@ -66,7 +66,7 @@ const diagnosisSection = (
     ${change === undefined ? nothing : html`<p class="quiet">In progress: ${formatChange({ ...change, kind: reasonTitle(change.kind) }, now)}</p>`}
     ${meaning === undefined ? nothing : html`<p class="quiet">${withDocLinks(meaning)}</p>`}
     ${fixes.length === 0 ? nothing : html`<h3>Suggested actions</h3>${commands(fixes)}`}
-    ${fixes.length === actions.length ? nothing : html`<p class="note">This should resolve without intervention.</p>`}
+    ${fixes.length === actions.length || explanation.needsUser === true ? nothing : html`<p class="note">This should resolve without intervention.</p>`}
     ${
       editRevertedBy === undefined
         ? nothing

@@ -6,6 +6,7 @@ import { repeat } from 'lit-html/directives/repeat.js';
 import { pluralize } from '../../../../api/util/pluralize.ts';
 import { formatRetention } from '../../../cluster/deleted.ts';
 import { splitMessage } from '../../../cluster/message.ts';
+import { listedCause } from '../../../cluster/status-text.ts';
 import {
   type ClusterList,
   type ClusterRow,
@@ -24,10 +25,12 @@ export type LinkTo = (namespace: string, name: string) => string;
 export type FilterControl = { readonly filter: ListFilter; readonly setFilter: (filter: ListFilter) => void };
 
 /** Omits the recovery options, which need the warnings on the cluster's own page. */
-const causeLine = ({ waitsFor }: ClusterRow): Renderable =>
-  waitsFor === undefined
+const causeLine = (row: ClusterRow): Renderable => {
+  const cause = listedCause(row);
+  return cause === undefined
     ? nothing
-    : html`<p class="quiet cause">${reasonTitle(waitsFor.reason)}: ${formatTimestamps(splitMessage(waitsFor.message).facts.join('; '))}</p>`;
+    : html`<p class="quiet cause">${reasonTitle(cause.reason)}: ${formatTimestamps(splitMessage(cause.message).facts.join('; '))}</p>`;
+};
 
 const clusterRow = (row: ClusterRow, linkTo: LinkTo): TemplateResult => html`
   <li>
