@@ -91,6 +91,20 @@ const missedClusters = async (api: Api, request: Request): Promise<ClusterReport
     }));
 };
 
+/** Returns the message, or throws it if the user named a cluster to migrate. */
+const reportNothingFound = ({ name, undoes }: Request, namespace: string | undefined): string => {
+  const named = name === undefined ? '' : ` named ${name}`;
+  const what = undoes ? `migration${named} to undo` : `cluster${named} to migrate`;
+  const where = namespace === undefined ? '.' : ` in namespace ${namespace}. To search all namespaces, add -A.`;
+  const message = `Found no ${what}${where}`;
+  // An undo that is run again has nothing left to find.
+  if (name !== undefined && !undoes) throw new CommandError(message);
+  return message;
+};
+
+const countByStage = (clusters: readonly ClusterReport[]): string =>
+  [...Map.groupBy(clusters, ({ stage }) => stage)].map(([stage, { length }]) => `${stage}: ${length}`).join(', ');
+
 /** Returns the exit code. */
 export const migrateClusters = async (ctx: CommandContext, given: Request): Promise<number> => {
   const { kube, namespace, isNamespaceExplicit, deadlineMs } = await ctx.connect();
@@ -105,13 +119,7 @@ export const migrateClusters = async (ctx: CommandContext, given: Request): Prom
   const print = (text: string): void => {
     if (ctx.output === 'text') ctx.print(text);
   };
-  if (candidates.length === 0) {
-    const named = request.name === undefined ? '' : ` named ${request.name}`;
-    const nothing = `Found no ${request.undoes ? `migration${named} to undo` : `cluster${named} to migrate`}${only === undefined ? '.' : ` in namespace ${only}. To search all namespaces, add -A.`}`;
-    // An undo that is run again has nothing left to find.
-    if (request.name !== undefined && !request.undoes) throw new CommandError(nothing);
-    print(nothing);
-  }
+  if (candidates.length === 0) print(reportNothingFound(request, only));
   const mayHaveMissed = request.applies && !request.undoes && only !== undefined && isNamespaceExplicit !== true;
   const clusters =
     candidates.length === 0 && mayHaveMissed
@@ -126,10 +134,7 @@ export const migrateClusters = async (ctx: CommandContext, given: Request): Prom
       clusters[candidates.indexOf(candidate)] = report;
       print(`\n${clusterText(ctx.page, report, toYaml)}`);
     }
-    if (clusters.length > 1)
-      print(
-        [...Map.groupBy(clusters, ({ stage }) => stage)].map(([stage, { length }]) => `${stage}: ${length}`).join(', '),
-      );
+    if (clusters.length > 1) print(countByStage(clusters));
   } else if (pending.length > 0) {
     print(`Nothing was changed. To proceed${request.applies ? ' without a prompt, add --yes' : ', add --apply'}.`);
   }

@@ -88,76 +88,134 @@ const describeRejection = (step: Step | undefined, error: Error): string =>
     ? "The members are released, but restoring the etcd.aenix.io objects needs the old operator's webhook. Start that operator and run the command again."
     : `${describeForbidden(error.message)} Correct that and run the command again.`;
 
-export const runMigration = async (
-  { ctx, scope, timeouts, next, progress }: Run,
-  migration: Migration,
-): Promise<Result> => {
-  const startedAt = ctx.now();
-  const repeats = new Map<string, number>();
-  let o = await observe(scope, migration);
-  let waiting: { readonly limit: Limit | undefined; readonly since: number } | undefined;
-  let snapshotMs = 0;
-  let refusal: string | undefined;
-  let isStale = false;
-  const result = (stage: Result['stage'], says: string): Result => ({ stage, says, observed: o, snapshotMs });
-  const decide = (): Step => {
-    if (refusal !== undefined && o.migration.phase === 'Checking') return record(o, { phase: 'Refusing', refusal });
-    const step = next(o);
-    if (step.do !== 'Wait') return step;
-    if (waiting === undefined || waiting.limit !== step.timeout?.limit)
-      waiting = { limit: step.timeout?.limit, since: ctx.now() };
-    return step.timeout !== undefined && ctx.now() - waiting.since >= timeouts[step.timeout.limit]
-      ? step.timeout.step
-      : step;
-  };
-  while (!ctx.signal.aborted && ctx.now() - startedAt < timeouts.total) {
-    let step: Step | undefined;
-    try {
-      // Polling reads only a few objects, so everything is read again before acting.
-      // The same goes for deleting an owner, which would cascade to a kept object that refers to it again.
-      const intended = decide();
-      const deletesOwner = intended.do === 'Delete' && ['aenixCluster', 'member'].includes(intended.kind);
-      if (deletesOwner || (isStale && intended.do !== 'Wait'))
-        [o, isStale] = [await observe(scope, o.migration), false];
-      step = decide();
-      if (step.do === 'Finish') {
-        if (step.deletesRecord)
-          await scope.kube.delete(
-            { resource: resourceOf('secret'), namespace: scope.namespace, name: recordId(o.migration).name },
-            scope.call,
-          );
-        return result(step.outcome, step.says);
-      }
-      if (step.do !== 'Record') progress(step.says);
-      if (step.do === 'Wait') {
-        const pausedAt = ctx.now();
-        await ctx.pause(Math.min(SLOW_POLL_MS, Math.max(FAST_POLL_MS, (pausedAt - (waiting?.since ?? 0)) / 20)));
-        [o, isStale] = [withObjects(o, await refresh(scope, o.objects, awaitedObjects(o.migration))), true];
-        if (step.timeout?.limit === 'snapshot') snapshotMs += ctx.now() - pausedAt;
-        continue;
-      }
-      [o, waiting] = [await write(scope, o, step), undefined];
-      const key = step.do === 'Record' ? 'Recording the progress' : step.says;
-      repeats.set(key, (repeats.get(key) ?? 0) + 1);
-      if (repeats.get(key) === MAX_REPEATS)
-        return result(
-          'Failed',
-          `${key} has no lasting effect. Stop the controller or webhook that reverts it, and run the command again.`,
-        );
-    } catch (error) {
-      if (ctx.signal.aborted) break;
-      if (!isKubeError(error) || error.reason === 'Unauthorized') throw error;
-      const { message, retry, reason } = error;
-      isStale = true;
-      if (isRejection(error) || retry === 'never' || reason === 'NotServed') {
-        if (o.migration.phase !== 'Checking' || refusal !== undefined)
-          return result('Failed', describeRejection(step, error));
-        refusal = describeForbidden(message);
-      } else {
-        if (retry !== 'soon') progress(`${message}; trying again`);
-        await ctx.pause(retry === 'soon' ? FAST_POLL_MS : SLOW_POLL_MS);
-      }
-    }
+/** What a run remembers between its steps. */
+type RunState = {
+  observed: Observed;
+  /** Whether `observed` may be out of date, because only some objects were polled or a request failed. */
+  isStale: boolean;
+  /** The step that is being taken. Undefined until it is chosen. */
+  step: Step | undefined;
+  waiting: { readonly limit: Limit | undefined; readonly since: number } | undefined;
+  snapshotMs: number;
+  /** Why the API server rejected a request during the checks, which refuses the migration. */
+  refusal: string | undefined;
+  /** How often each write has been sent. */
+  readonly repeats: Map<string, number>;
+};
+
+type Ending = Pick<Result, 'stage' | 'says'>;
+
+/** The next step. A wait starts its timer here, and is replaced by its fallback once the timer has expired. */
+const decide = ({ ctx, timeouts, next }: Run, state: RunState): Step => {
+  const { observed, refusal } = state;
+  if (refusal !== undefined && observed.migration.phase === 'Checking')
+    return record(observed, { phase: 'Refusing', refusal });
+  const step = next(observed);
+  if (step.do !== 'Wait') return step;
+  if (state.waiting === undefined || state.waiting.limit !== step.timeout?.limit)
+    state.waiting = { limit: step.timeout?.limit, since: ctx.now() };
+  return step.timeout !== undefined && ctx.now() - state.waiting.since >= timeouts[step.timeout.limit]
+    ? step.timeout.step
+    : step;
+};
+
+/**
+ * Polling reads only a few objects, so everything is read again before acting. The same goes for deleting an owner,
+ * which would cascade to a kept object that refers to it again.
+ */
+const decideOnCurrentObjects = async (run: Run, state: RunState): Promise<Step> => {
+  const intended = decide(run, state);
+  const deletesOwner = intended.do === 'Delete' && ['aenixCluster', 'member'].includes(intended.kind);
+  if (deletesOwner || (state.isStale && intended.do !== 'Wait')) {
+    state.observed = await observe(run.scope, state.observed.migration);
+    state.isStale = false;
   }
-  return result('Running', `${ctx.signal.aborted ? 'Interrupted' : 'Timed out'}. Run the command again to continue.`);
+  return decide(run, state);
+};
+
+const finish = async (
+  { scope }: Run,
+  { observed }: RunState,
+  step: Extract<Step, { do: 'Finish' }>,
+): Promise<Ending> => {
+  if (step.deletesRecord)
+    await scope.kube.delete(
+      { resource: resourceOf('secret'), namespace: scope.namespace, name: recordId(observed.migration).name },
+      scope.call,
+    );
+  return { stage: step.outcome, says: step.says };
+};
+
+/** Pauses, for longer as the wait goes on, and reads the awaited objects again. */
+const poll = async ({ ctx, scope }: Run, state: RunState, limit: Limit | undefined): Promise<void> => {
+  const { observed, waiting } = state;
+  const pausedAt = ctx.now();
+  await ctx.pause(Math.min(SLOW_POLL_MS, Math.max(FAST_POLL_MS, (pausedAt - (waiting?.since ?? 0)) / 20)));
+  state.observed = withObjects(observed, await refresh(scope, observed.objects, awaitedObjects(observed.migration)));
+  state.isStale = true;
+  if (limit === 'snapshot') state.snapshotMs += ctx.now() - pausedAt;
+};
+
+/** Sends a write, and ends the run if the same one has been needed too often. */
+const sendWrite = async ({ scope }: Run, state: RunState, step: Write): Promise<Ending | undefined> => {
+  state.observed = await write(scope, state.observed, step);
+  state.waiting = undefined;
+  const key = step.do === 'Record' ? 'Recording the progress' : step.says;
+  const count = (state.repeats.get(key) ?? 0) + 1;
+  state.repeats.set(key, count);
+  if (count !== MAX_REPEATS) return undefined;
+  const says = `${key} has no lasting effect. Stop the controller or webhook that reverts it, and run the command again.`;
+  return { stage: 'Failed', says };
+};
+
+const takeStep = async (run: Run, state: RunState): Promise<Ending | undefined> => {
+  state.step = undefined;
+  const step = await decideOnCurrentObjects(run, state);
+  state.step = step;
+  if (step.do === 'Finish') return await finish(run, state, step);
+  if (step.do !== 'Record') run.progress(step.says);
+  if (step.do !== 'Wait') return await sendWrite(run, state, step);
+  await poll(run, state, step.timeout?.limit);
+  return undefined;
+};
+
+/** Pauses after a temporary failure. A permanent one ends the run, or refuses the migration during its checks. */
+const handleFailure = async ({ ctx, progress }: Run, state: RunState, error: unknown): Promise<Ending | undefined> => {
+  if (!isKubeError(error) || error.reason === 'Unauthorized') throw error;
+  const { message, retry, reason } = error;
+  state.isStale = true;
+  if (isRejection(error) || retry === 'never' || reason === 'NotServed') {
+    if (state.observed.migration.phase !== 'Checking' || state.refusal !== undefined)
+      return { stage: 'Failed', says: describeRejection(state.step, error) };
+    state.refusal = describeForbidden(message);
+    return undefined;
+  }
+  if (retry !== 'soon') progress(`${message}; trying again`);
+  await ctx.pause(retry === 'soon' ? FAST_POLL_MS : SLOW_POLL_MS);
+  return undefined;
+};
+
+export const runMigration = async (run: Run, migration: Migration): Promise<Result> => {
+  const { ctx, scope, timeouts } = run;
+  const startedAt = ctx.now();
+  const state: RunState = {
+    observed: await observe(scope, migration),
+    isStale: false,
+    step: undefined,
+    waiting: undefined,
+    snapshotMs: 0,
+    refusal: undefined,
+    repeats: new Map(),
+  };
+  let ending: Ending | undefined;
+  while (ending === undefined && !ctx.signal.aborted && ctx.now() - startedAt < timeouts.total) {
+    ending = await takeStep(run, state).catch((error: unknown) =>
+      ctx.signal.aborted ? undefined : handleFailure(run, state, error),
+    );
+  }
+  ending ??= {
+    stage: 'Running',
+    says: `${ctx.signal.aborted ? 'Interrupted' : 'Timed out'}. Run the command again to continue.`,
+  };
+  return { ...ending, observed: state.observed, snapshotMs: state.snapshotMs };
 };
