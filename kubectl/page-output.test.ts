@@ -157,7 +157,9 @@ const EXAMPLES: Readonly<Record<string, () => Promise<string>>> = {
     // The test sets the phases, because the fakes would finish between two polls.
     const phases = ['Verifying', 'Switching', 'Joining', 'Complete'].map((phase) => () => {
       const [{ metadata } = assert.fail('no EtcdRestore')] = harness.restores;
-      harness.change(resources.etcdrestores, metadata.name, (one) => Object.assign(one, { status: { phase, lost } }));
+      harness.change(resources.etcdrestores, metadata.name, (object) =>
+        Object.assign(object, { status: { phase, lost } }),
+      );
     });
     return await transcribe(harness, restore, 'demo nightly', {
       answer: () => 'demo',

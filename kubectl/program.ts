@@ -129,7 +129,7 @@ const parserFor = (act: Act, write: Write): { readonly program: Parser; readonly
 /** Parses the arguments and runs one command. Returns its exit code, or 1 for invalid arguments. */
 export const runProgram = async (args: readonly string[], run: Run, write: Write): Promise<number> => {
   // Node.js has already replaced the invalid bytes, so the argument would select a different key.
-  if (args.some((one) => one.includes('\ufffd'))) {
+  if (args.some((arg) => arg.includes('\ufffd'))) {
     write.err(
       'An argument is not valid UTF-8, or contains U+FFFD. Select such a key by a shorter prefix, or use etcdctl.\n',
     );
@@ -170,7 +170,9 @@ export const grammar = (): Grammar => {
     commands: COMMANDS.map(({ name, summary, argument, second, rest }, at) => ({
       name,
       what: summary,
-      takes: [argument, second].flatMap((one) => (one === undefined ? [] : [one.names ?? 'clusters'])),
+      takes: [argument, second].flatMap((positional) =>
+        positional === undefined ? [] : [positional.names ?? 'clusters'],
+      ),
       takesRest: rest !== undefined,
       flags: leaves.slice(at, at + 1).flatMap(completionFlags),
     })),

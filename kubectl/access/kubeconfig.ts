@@ -99,7 +99,7 @@ type Entry = { readonly value: Fields; readonly file: ConfigFile };
 /** As in kubectl, the first file that defines the name wins. */
 const findEntry = (files: readonly ConfigFile[], list: string, of: string, name: string): Entry | undefined => {
   for (const file of files) {
-    const found = items(fields(file.content)[list]).find((one) => fields(one).name === name);
+    const found = items(fields(file.content)[list]).find((entry) => fields(entry).name === name);
     if (found !== undefined) return { value: fields(fields(found)[of]), file };
   }
   return undefined;
@@ -128,7 +128,7 @@ const parseExecPlugin = ({ value, file }: Entry, cluster: Entry): ExecPlugin | u
     apiVersion: text(exec.apiVersion) ?? 'client.authentication.k8s.io/v1',
     command: command.includes('/') ? resolvePath(file, command) : command,
     args: items(exec.args).map(String),
-    env: Object.fromEntries(env.map((one) => [String(one.name), String(one.value)])),
+    env: Object.fromEntries(env.map((variable) => [String(variable.name), String(variable.value)])),
     interactive: exec.interactiveMode !== 'Never',
     directory: file.directory,
     ...omitUndefined({
@@ -170,7 +170,7 @@ export const resolveLogin = (files: readonly ConfigFile[], flags: AccessFlags, n
   const context = name === undefined ? undefined : findEntry(files, 'contexts', 'context', name);
   if (context === undefined && (name !== undefined || flags.cluster === undefined)) {
     const known = files.flatMap(({ content }) =>
-      items(fields(content).contexts).map((one) => String(fields(one).name)),
+      items(fields(content).contexts).map((context) => String(fields(context).name)),
     );
     throw new KubeconfigError(
       `${formatPaths(files)}: ${name === undefined ? 'no context is selected' : `there is no context "${name}"`}. ${known.length === 0 ? 'No contexts are defined.' : `Choose one with --context: ${[...new Set(known)].join(', ')}.`}`,

@@ -95,7 +95,7 @@ export const unlessUnselected =
 
 export const freeNames: ActionBuilder = (subject, kubectl) => {
   // Status fields are untrusted text, and the user pastes these commands into a shell.
-  const objects = (subject.takenNames ?? []).filter((one) => /^[A-Za-z]+\/[a-z0-9.-]+$/.test(one)).join(' ');
+  const objects = (subject.takenNames ?? []).filter((object) => /^[A-Za-z]+\/[a-z0-9.-]+$/.test(object)).join(' ');
   if (objects === '') return editField('the field that needs the name', 'remove')(subject, kubectl);
   return [
     { purpose: 'check what has the name, and who uses it', command: kubectl(`describe ${objects}`) },

@@ -34,9 +34,9 @@ describe('advice about backups', () => {
     const lost = ['Available', 'Ready'].map((type) => condition(type, 'False', 'VolumeCopied'));
     const status = { phase: 'QuorumLost', conditions: [...lost, condition('Stalled', 'True', 'VolumeCopied')] };
     api.store.put(resources.etcdquorums, json({ metadata, spec: {}, status }));
-    for (const [name, reason] of ['a', 'b', 'c', 'd', 'e', 'copy'].map((one) => [
-      one,
-      one === 'copy' ? 'Recreated' : 'RestoreFailed',
+    for (const [name, reason] of ['a', 'b', 'c', 'd', 'e', 'copy'].map((suffix) => [
+      suffix,
+      suffix === 'copy' ? 'Recreated' : 'RestoreFailed',
     ])) {
       const ended = {
         phase: 'Failed',
@@ -143,7 +143,7 @@ describe('advice about backups', () => {
         { whileWaiting: [complete] },
       );
       assert.deepEqual(
-        [/--cluster-id c1/, /delete etcdrestore/, /may be the only copy/].map((one) => one.test(output)),
+        [/--cluster-id c1/, /delete etcdrestore/, /may be the only copy/].map((pattern) => pattern.test(output)),
         [isSafe, isSafe, !isSafe],
       );
     }

@@ -117,7 +117,8 @@ const stateOf = ({ ready, problem }: UserStatus): State => {
 
 /** A rejected spec either leaves the application working or means that it has lost its access. */
 const describeRejection = ({ status }: EtcdUser): string => {
-  const isRejected = status?.conditions?.some((one) => one.type === 'Accepted' && one.status === 'False') === true;
+  const isRejected =
+    status?.conditions?.some((condition) => condition.type === 'Accepted' && condition.status === 'False') === true;
   if (!isRejected || status?.secretName === undefined) return '';
   return status.grants === undefined || status.grants.length === 0
     ? ' Its access is revoked.'

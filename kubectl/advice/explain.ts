@@ -121,12 +121,13 @@ const selectEvents = (events: readonly Event[], conditionMessage: string): Event
   for (const event of sorted) {
     const { involvedObject, type = '', reason = '', message = '', count = 1 } = event;
     if (shown.length === MAX_EVENTS) break;
-    if (type !== 'Warning' && shown.filter((one) => one.type !== 'Warning').length === MAX_NORMAL_EVENTS) continue;
+    if (type !== 'Warning' && shown.filter((summary) => summary.type !== 'Warning').length === MAX_NORMAL_EVENTS)
+      continue;
     const about = `${involvedObject.kind ?? '?'}/${involvedObject.name ?? '?'}`;
-    const isSame = (one: EventSummary): boolean =>
-      reason === PROBE_FAILED ? one.about === about : maskNumbers(one.message).endsWith(maskNumbers(message));
+    const isSame = (summary: EventSummary): boolean =>
+      reason === PROBE_FAILED ? summary.about === about : maskNumbers(summary.message).endsWith(maskNumbers(message));
     if (
-      shown.some((one) => one.reason === reason && isSame(one)) ||
+      shown.some((summary) => summary.reason === reason && isSame(summary)) ||
       maskNumbers(conditionMessage).endsWith(maskNumbers(message))
     )
       continue;
@@ -267,7 +268,9 @@ const withSuspension = (
 /** A move is only suggested for an otherwise healthy cluster, and spares the leader. */
 const placementRemedies = ({ name, state, placement, members = [] }: ClusterStatus, kubectl: Kubectl): Remedy[] => {
   if (state !== 'Healthy' || placement?.healthy !== false) return [];
-  const member = members.findLast((one) => one.role === 'Voter' && placement.details?.members?.includes(one.name));
+  const member = members.findLast(
+    (candidate) => candidate.role === 'Voter' && placement.details?.members?.includes(candidate.name),
+  );
   return [remedyFor(placement.reason, { cluster: name, serving: true, member: member?.name }, kubectl)];
 };
 
@@ -289,7 +292,9 @@ export const buildExplanation = (
   // Placement and these backup problems have their own remarks and remedies.
   const warnings = unmentionedWarnings(status, [status.placement, ...aboutBackups]);
   const restoreRemedies = (reason: Reason): Remedy[] =>
-    aboutRestores.filter(({ remark }) => remark.reason === reason).map((one) => restoreRemedy(one, about, kubectl));
+    aboutRestores
+      .filter(({ remark }) => remark.reason === reason)
+      .map((restore) => restoreRemedy(restore, about, kubectl));
   const remedies: Remedy[] = [
     ...(operatorProblem === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
     ...restoreRemedies('Restoring'),

@@ -42,7 +42,10 @@ const listCandidates = async (
   if (what === 'histories') {
     if (cluster === undefined) return [];
     const quorum = known(await kube.get({ resource: resources.etcdquorums, namespace, name: cluster }, reader));
-    return earlierHistories({ quorum }).map((one) => ({ word: one.clusterID, what: `until ${one.replacedAt}` }));
+    return earlierHistories({ quorum }).map((history) => ({
+      word: history.clusterID,
+      what: `until ${history.replacedAt}`,
+    }));
   }
   if (what === 'members') {
     const { items } = await kube.list(resources.etcdmembers, { namespace, ...reader });

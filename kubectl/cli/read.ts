@@ -98,7 +98,7 @@ const notFoundError = async (reader: Reader, namespace: string, name: string): P
     readDeleted(reader, namespace),
     tryRead('', '', reader.kube.list(resources.etcdclusters, { namespace, ...reader })),
   ]);
-  const found = ifKnown(deleted)?.find((one) => one.name === name);
+  const found = ifKnown(deleted)?.find((cluster) => cluster.name === name);
   if (found !== undefined) {
     return new CommandError(
       `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes are retained ${formatRetention(found)}: ${UNDELETE}`,
@@ -207,8 +207,9 @@ export const readCauses = async (
   const options = { signal, deadlineMs };
   // A Pod and its volume have the same name, so one request returns the events of both.
   const about = [name, ...pods.slice(0, MAX_POD_EVENT_QUERIES)].map(
-    async (one): Promise<Event[]> =>
-      (await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${one}`, ...options })).items,
+    async (objectName): Promise<Event[]> =>
+      (await kube.list(resources.events, { namespace, fieldSelector: `involvedObject.name=${objectName}`, ...options }))
+        .items,
   );
   const [events, runtimeSeenAt] = await Promise.all([
     tryRead(

@@ -40,7 +40,7 @@ describe('deleted clusters with retained volumes', () => {
   it('are listed once each, most recently deleted first', () => {
     const found = findDeletedClusters(volumes);
     assert.deepEqual(
-      found.map((one) => [one.namespace, one.name, formatRetention(one)]),
+      found.map((cluster) => [cluster.namespace, cluster.name, formatRetention(cluster)]),
       [
         ['team-a', 'demo', 'until 2026-01-04 00:00 UTC'],
         ['team-b', 'old', 'until you delete them'],

@@ -63,7 +63,7 @@ export const selectEtcdctlTarget = (
     pod: { ...pod, metadata: { ...pod.metadata, name } },
     // While TLS is being enabled only some members use it, but etcdctl has one TLS configuration for all endpoints.
     endpoints: candidates
-      .filter((one) => usesTls(one) === tls)
+      .filter((candidate) => usesTls(candidate) === tls)
       .map(({ metadata }) => clientURL(cluster, namespace, metadata?.name ?? '', tls ? 'https' : 'http'))
       .join(','),
     tls,
@@ -74,7 +74,9 @@ export const selectEtcdctlTarget = (
 const FIRST_ASSIGNED_ID = 1_000_000_000;
 
 const hasAssignedID = ({ spec }: Pod): boolean =>
-  [spec, ...(spec?.containers ?? [])].some((one) => (one?.securityContext?.runAsUser ?? 0) >= FIRST_ASSIGNED_ID);
+  [spec, ...(spec?.containers ?? [])].some(
+    (podOrContainer) => (podOrContainer?.securityContext?.runAsUser ?? 0) >= FIRST_ASSIGNED_ID,
+  );
 
 /**
  * The adopted members, as long as the operator has no voter of its own. Their Pods keep etcdctl and the certificates in
@@ -201,7 +203,7 @@ export const buildEtcdctlPod = (
   const record = target.pod.metadata?.annotations?.[ANNOTATIONS.metadata];
   const inherited = record === undefined ? (quorum.spec.additionalMetadata ?? {}) : parseMetadataRecord(record);
   const source = member ?? { template: { metadata: inherited, spec: running } };
-  const image = running.containers.find((one) => one.name === CONTAINER)?.image ?? '';
+  const image = running.containers.find((container) => container.name === CONTAINER)?.image ?? '';
   const env = environment(cluster, target, hasCertificate, hasRootPassword(quorum));
   const { metadata, spec } = helperPod(source, {
     // The cluster's NetworkPolicy admits Pods with these labels.

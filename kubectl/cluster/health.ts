@@ -154,9 +154,9 @@ const AUXILIARY_CONDITIONS = ['Synced', 'CertificatesValid', 'BackupHealthy'] as
 
 const findFailedAuxiliary = (conditions: Conditions): Condition | undefined =>
   AUXILIARY_CONDITIONS.map((type) => conditions.get(type)).find(
-    (one) =>
-      one?.reason === ('CrossplaneUnresponsive' satisfies Reason) ||
-      (one?.status === 'False' && !hasTrait(one.reason, 'transient')),
+    (condition) =>
+      condition?.reason === ('CrossplaneUnresponsive' satisfies Reason) ||
+      (condition?.status === 'False' && !hasTrait(condition.reason, 'transient')),
   );
 
 const NUMBERS = ['none', 'one', 'two', 'three', 'four'] as const;

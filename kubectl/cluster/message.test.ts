@@ -50,7 +50,7 @@ describe('an operator message', () => {
         const offered = message.match(/recovery: \{/g)?.length ?? 0;
         assert.equal(read.recoveries.length, offered, message);
         for (const { spec } of read.recoveries) assert.match(spec, /acceptDataLoss: true\}$/);
-        const letters = (one: string): number => one.replaceAll(/[;. ]/g, '').length;
+        const letters = (text: string): number => text.replaceAll(/[;. ]/g, '').length;
         const kept = [...read.facts, ...read.recoveries.map(({ description, spec }) => description + spec)].join('');
         assert.equal(letters(kept), letters(message), message);
         optionCount += offered;

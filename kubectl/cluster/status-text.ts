@@ -269,7 +269,8 @@ const deletedText = ({ deleted = [], namespace }: ClusterStatusList): string[] =
         '',
         'Deleted, with retained volumes. To resume one, apply the same EtcdCluster again:',
         ...deleted.map(
-          (one) => `  ${namespace === undefined ? `${one.namespace}/` : ''}${one.name}, ${formatRetention(one)}`,
+          (cluster) =>
+            `  ${namespace === undefined ? `${cluster.namespace}/` : ''}${cluster.name}, ${formatRetention(cluster)}`,
         ),
       ];
 
@@ -284,13 +285,13 @@ const clustersText = (page: Page, list: ClusterStatusList): string => {
     return `No EtcdClusters found in ${where}.${hint}`;
   }
   const isAll = namespace === undefined;
-  const rows = items.map((one): Cell[] => [
-    ...(isAll ? [one.namespace] : []),
-    one.name,
-    { text: STATE_LABELS[one.state], tone: TONES[one.state] },
-    one.members ?? '-',
-    one.version ?? '-',
-    reasonSummary(one),
+  const rows = items.map((cluster): Cell[] => [
+    ...(isAll ? [cluster.namespace] : []),
+    cluster.name,
+    { text: STATE_LABELS[cluster.state], tone: TONES[cluster.state] },
+    cluster.members ?? '-',
+    cluster.version ?? '-',
+    reasonSummary(cluster),
   ]);
   const head = [...(isAll ? ['NAMESPACE'] : []), 'CLUSTER', 'STATE', 'MEMBERS', 'VERSION', 'REASON'];
   return table(page, head, rows).join('\n');

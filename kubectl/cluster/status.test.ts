@@ -21,7 +21,7 @@ const page = { width: 100, colours: false };
 
 type Found = { kind: string; metadata: { name: string } };
 const documents = async (path: string): Promise<Found[]> =>
-  parseAllDocuments(await readFile(join(golden, path), 'utf8')).map((one) => one.toJS() as Found);
+  parseAllDocuments(await readFile(join(golden, path), 'utf8')).map((document) => document.toJS() as Found);
 
 /** Loads the objects of a golden case, with the EtcdCluster status that Crossplane rendered for it. */
 const loadGoldenCase = async (directory: string): Promise<ObservedCluster> => {

@@ -286,7 +286,7 @@ const buildBackupStatus = (
   if (!snapshots.known) {
     return lastSuccessfulTime === undefined ? undefined : { lastSuccessfulTime, ...omitUndefined({ problem }) };
   }
-  const newest = newestUsable(snapshots.value.filter((one) => !lacksKey(one, observed)));
+  const newest = newestUsable(snapshots.value.filter((snapshot) => !lacksKey(snapshot, observed)));
   const proof = newest?.status?.proof;
   return omitUndefined({
     lastSnapshot: newest?.metadata.name,
@@ -343,7 +343,7 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
     etcdCluster,
     quorum,
     unreported,
-    servingMembers: members?.filter((one) => one.serving).length,
+    servingMembers: members?.filter((member) => member.serving).length,
   };
   const { state, serving, sentence, waitsFor, warnings, needsUser } = evaluateHealth(healthInput);
   const certificateProblem = conditionProblem(conditions, 'CertificatesValid', 'False', 'CaChanging');
@@ -359,7 +359,7 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
     observed.etcdCluster.known && etcdCluster === undefined ? ORPHANED : undefined,
     findSharedNode(members ?? [], mayFail(healthInput)) ?? conditionProblem(conditions, 'PlacementHealthy', 'False'),
     conditionProblem(conditions, 'Exposed', 'True'),
-  ].filter((one) => one !== undefined);
+  ].filter((remark) => remark !== undefined);
   return {
     apiVersion: OUTPUT_VERSION,
     kind: 'ClusterStatus',

@@ -75,7 +75,7 @@ export const storeText = (page: Page, store: StoreListing | undefined, now: numb
       ...labelled(page, 'Store', [`${directory} holds ${isEmpty ? 'no backups' : count}`]),
       ...warnings.flatMap((line) => labelled(page, '', [line], 'bad')),
     ],
-    ...histories.map((one) => historyText(page, one, now)),
+    ...histories.map((history) => historyText(page, history, now)),
     [
       ...(start === undefined ? [] : wrap(start, page.width)),
       ...actions.flatMap(({ purpose, command }) => suggestion(page, purpose, [command])),

@@ -65,7 +65,7 @@ export const backupDestination = ({
     schedule && ifKnown(schedule)?.spec,
     all[0]?.spec,
     ifKnown(snapshots)?.findLast(({ status }) => status?.phase === 'Complete')?.spec,
-  ].find((one) => one?.destination !== undefined)?.destination;
+  ].find((spec) => spec?.destination !== undefined)?.destination;
 };
 
 /** The destination of `spec.backup.second`, from the same sources. */
@@ -104,7 +104,7 @@ export const lacksKey = (
 ): boolean => {
   const all = (observed.schedules && ifKnown(observed.schedules)) ?? [];
   const sources = [
-    ...all.map((one) => ({ destination: one.spec.destination, ids: one.status?.missingKeyIDs })),
+    ...all.map((schedule) => ({ destination: schedule.spec.destination, ids: schedule.status?.missingKeyIDs })),
     ...(contentsOf(store)?.histories ?? []).map(({ missingKeys }) => ({
       destination: missingKeys?.snapshots.includes(status?.artifact?.uri ?? '')
         ? destinationOfURI(status?.artifact?.uri ?? '', observed)

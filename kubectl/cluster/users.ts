@@ -26,7 +26,9 @@ const UNREPORTED: Cause = {
 };
 
 const evaluateUser = ({ metadata, status }: EtcdUser): Pick<UserStatus, 'ready' | 'problem'> => {
-  const [accepted, ready] = ['Accepted', 'Ready'].map((type) => status?.conditions?.find((one) => one.type === type));
+  const [accepted, ready] = ['Accepted', 'Ready'].map((type) =>
+    status?.conditions?.find((condition) => condition.type === type),
+  );
   if (ready === undefined || status?.observedGeneration !== metadata.generation)
     return { ready: false, problem: UNREPORTED };
   if (accepted?.status === 'False') return { ready: false, problem: causeOf(accepted) };

@@ -190,8 +190,10 @@ describe('kubectl etcd explain', () => {
     );
   });
 
-  const explained = (one: EtcdUser) =>
-    buildUserExplanation(one, NOW, (rest, namespace = 'db') => (namespace === null ? rest : `${rest} -n ${namespace}`));
+  const explained = (etcdUser: EtcdUser) =>
+    buildUserExplanation(etcdUser, NOW, (rest, namespace = 'db') =>
+      namespace === null ? rest : `${rest} -n ${namespace}`,
+    );
 
   it('says whether the application of a rejected user still has access', () => {
     const conditions = [

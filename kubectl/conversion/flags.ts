@@ -104,7 +104,7 @@ export const buildOptions = (
       : undefined;
   };
   const flags: Flag[] = [];
-  for (const flag of new Map(all.map((one) => [one.name, one])).values()) {
+  for (const flag of new Map(all.map((flag) => [flag.name, flag])).values()) {
     const why = whyDropped(flag);
     if (why === undefined) flags.push(flag);
     else warn(flag.path, `was dropped, ${why}`);

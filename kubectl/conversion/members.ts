@@ -79,7 +79,7 @@ const isSelector = (value: unknown): value is Selector => {
   return (
     isRecord(matchLabels) &&
     isList(matchExpressions) &&
-    matchExpressions.every((one) => isRecord(one) && isList(one.values ?? []))
+    matchExpressions.every((expression) => isRecord(expression) && isList(expression.values ?? []))
   );
 };
 

@@ -84,7 +84,7 @@ export const listFiles = async (path: string, recursive: boolean): Promise<strin
   // With `withFileTypes`, Node.js would skip symbolic links to directories.
   const names = await readdir(path, { recursive }).catch(rethrowFor(path));
   const files: string[] = [];
-  for (const name of names.filter((one) => /\.(ya?ml|json)$/i.test(one)).sort()) {
+  for (const name of names.filter((fileName) => /\.(ya?ml|json)$/i.test(fileName)).sort()) {
     if (!(await isDirectory(join(path, name)))) files.push(join(path, name));
   }
   return files;

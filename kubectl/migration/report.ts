@@ -40,7 +40,7 @@ const applySteps = (plan: Plan, spec: Json, mode: Mode): string[] => [
   'Let the operator check the cluster, and go back if a check fails.',
   ...listing('Protect from deletion:', plan.kept),
   ...plan.helmReleases.map((name) => `Mark them as kept in the stored manifest of Helm release ${name}.`),
-  ...(plan.scripts ?? []).map((one) => describeTurningOff(one, plan.name)),
+  ...(plan.scripts ?? []).map((script) => describeTurningOff(script, plan.name)),
   ...(spec.backup === undefined ? [] : ['Take a snapshot.']),
   ...listing('Switch the selector of', plan.services),
   ...listing(
@@ -84,7 +84,11 @@ const serviceManifests = ({ kept, services }: Plan, objects: Objects): Manifest[
       spec: applyMergePatch(service.spec, assigned),
     };
     return [
-      { kind: 'service', name, body: applyMergePatch(body, services.find((one) => one.name === name)?.patch ?? {}) },
+      {
+        kind: 'service',
+        name,
+        body: applyMergePatch(body, services.find((service) => service.name === name)?.patch ?? {}),
+      },
     ];
   });
 
@@ -110,13 +114,13 @@ export const describeMigration = (
   const generated = plan.owned.map(title);
   const remove = [...plan.retired, ...plan.leftovers.filter(({ kind }) => kind === 'statefulSet')]
     .map(title)
-    .filter((one) => !generated.includes(one));
+    .filter((manifest) => !generated.includes(manifest));
   return {
     ...about,
     steps: applySteps(plan, spec, mode),
     warnings,
     git: {
-      commit: commit.map((one) => toObject(one, namespace)),
+      commit: commit.map((manifest) => toObject(manifest, namespace)),
       remove: [...remove, ...plan.helmReleases.map((release) => `etcd in Helm release ${release}`)],
     },
     oldVolumes: plan.volumes,

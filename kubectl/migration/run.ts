@@ -51,10 +51,10 @@ export const observe = async (scope: Scope, migration: Migration): Promise<Obser
     refresh(scope, {}, involvedObjects(migration)),
     readReleases(scope, migration.plan),
   ]);
-  const releases = await Promise.all(secrets.map((one) => releaseEdit(one, migration.plan)));
+  const releases = await Promise.all(secrets.map((secret) => releaseEdit(secret, migration.plan)));
   return withObjects(
     { migration, objects, releases },
-    secrets.reduce((result, one) => withObject(result, idOf('secret', one), one), objects),
+    secrets.reduce((result, secret) => withObject(result, idOf('secret', secret), secret), objects),
   );
 };
 

@@ -110,7 +110,7 @@ export const survey = async (api: Api, only: string | undefined, request: Reques
     const begun = new Map(
       records
         .filter(({ metadata }) => metadata.namespace === namespace)
-        .map((one) => [one.metadata.labels?.[MIGRATION] ?? '', one]),
+        .map((record) => [record.metadata.labels?.[MIGRATION] ?? '', record]),
     );
     const objects: Objects = Object.fromEntries(
       DISCOVERY_KINDS.map((kind) => [

@@ -28,7 +28,7 @@ export const clusterText = (page: Page, report: ClusterReport, toYaml: (object: 
   } = sanitize(report);
   const from = source === undefined ? '' : `, from ${SOURCE_NAMES[source]}`;
   const to = target === undefined ? '' : ` to EtcdCluster ${target}, ${mode === 'InPlace' ? 'in place' : 'by joining'}`;
-  const manifests = (report.git?.commit ?? []).map((one) => `---\n${toYaml(one).trimEnd()}`);
+  const manifests = (report.git?.commit ?? []).map((manifest) => `---\n${toYaml(manifest).trimEnd()}`);
   const time =
     seconds === undefined
       ? []

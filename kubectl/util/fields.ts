@@ -61,7 +61,10 @@ export const trackFields = (manifest: unknown): Fields => {
     path.split('.').reduce<unknown>((value, key) => (isRecord(value) ? value[key] : undefined), manifest);
   const untakenPaths = (value: unknown, path: string): string[] => {
     if (taken.has(path) || isEmpty(value)) return [];
-    if (!isRecord(value) || !(path === '' || [...requested.keys()].some((one) => one.startsWith(`${path}.`))))
+    if (
+      !isRecord(value) ||
+      !(path === '' || [...requested.keys()].some((requestedPath) => requestedPath.startsWith(`${path}.`)))
+    )
       return [path];
     return Object.entries(value).flatMap(([key, part]) => untakenPaths(part, path === '' ? key : `${path}.${key}`));
   };

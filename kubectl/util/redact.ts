@@ -107,14 +107,14 @@ export const redactObject = (value: unknown, name = '', isWithin = false): unkno
   const isHidden = isSecret(name) || (isWithin && !isReference(name));
   if (typeof value === 'string') return isHidden ? REDACTED : redactText(value);
   if (Array.isArray(value)) {
-    return value.map((one, at) => (isSecretFlag(value[at - 1]) ? REDACTED : redactObject(one, name, isWithin)));
+    return value.map((item, at) => (isSecretFlag(value[at - 1]) ? REDACTED : redactObject(item, name, isWithin)));
   }
   if (!isRecord(value)) return value;
   const shown = Object.entries(value).filter(([key]) => !DROPPED_FIELDS.has(key));
   return Object.fromEntries(
-    shown.map(([key, one]) => [
+    shown.map(([key, field]) => [
       redactText(key),
-      key === 'value' && 'name' in value ? REDACTED : redactObject(one, key, isHidden),
+      key === 'value' && 'name' in value ? REDACTED : redactObject(field, key, isHidden),
     ]),
   );
 };

@@ -30,9 +30,9 @@ export const sanitize = <T>(value: T): T => {
   if (Array.isArray(value)) return value.map(sanitize) as T;
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([key, one]) => [
+    Object.entries(value).map(([key, field]) => [
       plainText(key, MAX_LENGTH),
-      key === 'command' && typeof one === 'string' ? withoutControls(one) : sanitize(one),
+      key === 'command' && typeof field === 'string' ? withoutControls(field) : sanitize(field),
     ]),
   ) as T;
 };

@@ -100,7 +100,7 @@ export const buildCertificateReport = (
     name: observed.name,
     namespace: observed.namespace,
     at: new Date(observed.now).toISOString(),
-    items: used.flatMap((one) => buildCertificateInfo(ifKnown(issued) ?? [], one)),
+    items: used.flatMap((certificate) => buildCertificateInfo(ifKnown(issued) ?? [], certificate)),
     ...omitUndefined({
       firstEndsAt: quorum?.status?.certificatesExpireAt,
       problem: valid?.status === 'False' ? causeOf(valid) : undefined,
@@ -114,7 +114,11 @@ export const buildCertificateReport = (
 export const certificatesExitCode = ({ items, firstEndsAt, problem, at, notShown }: ClusterCertificates): ExitCode => {
   const hasExpired = (time: string | undefined): boolean => time !== undefined && Date.parse(time) <= Date.parse(at);
   const isBad = problem !== undefined && problem.reason !== 'CaChanging';
-  if (isBad || hasExpired(firstEndsAt) || items.some((one) => one.problem !== undefined || hasExpired(one.endsAt)))
+  if (
+    isBad ||
+    hasExpired(firstEndsAt) ||
+    items.some((certificate) => certificate.problem !== undefined || hasExpired(certificate.endsAt))
+  )
     return 2;
   return notShown.length > 0 && firstEndsAt === undefined ? 1 : 0;
 };

@@ -40,8 +40,10 @@ export const certificatesText = (page: Page, report: ClusterCertificates): strin
           'Put a new certificate into the same Secret before the old one expires. The members load it without a restart.',
         ])
       : [],
-    items.flatMap((one) =>
-      one.problem === undefined ? [] : labelled(page, '', [`${one.secret}: ${formatCause(now, one.problem)}`], 'bad'),
+    items.flatMap((certificate) =>
+      certificate.problem === undefined
+        ? []
+        : labelled(page, '', [`${certificate.secret}: ${formatCause(now, certificate.problem)}`], 'bad'),
     ),
     problem === undefined ? [] : labelled(page, 'Problem', [formatCause(now, problem)], 'bad'),
     notShownText(page, notShown),

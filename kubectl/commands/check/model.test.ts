@@ -53,7 +53,7 @@ const checksWithResult = (
   installed: ObservedOperator | undefined,
 ): string[] =>
   runChecks(given, installed).groups.flatMap(({ checks }) =>
-    checks.flatMap((one) => (one.result === result ? [one.name] : [])),
+    checks.flatMap((check) => (check.result === result ? [check.name] : [])),
   );
 
 describe('kubectl etcd check', () => {
@@ -192,7 +192,7 @@ describe('kubectl etcd check', () => {
 
   it('compares versions numerically', () => {
     assert.deepEqual(
-      ['v2.10.0', '2.3.0', 'v2.2.9', '1.20', 'latest'].map((one) => isOlder(one, '2.3')),
+      ['v2.10.0', '2.3.0', 'v2.2.9', '1.20', 'latest'].map((version) => isOlder(version, '2.3')),
       [false, false, true, true, undefined],
     );
   });

@@ -218,7 +218,10 @@ const checkFunction = (client: string, found: ObservedFunction | undefined): Che
   if (found === undefined)
     return bad('the Function function-etcd is missing, so EtcdClusters are not reconciled', INSTALL);
   const failing = ['Installed', 'Healthy']
-    .map((type) => found.conditions.find((one) => one.type === type) ?? { type, status: 'Unknown', reason: '' })
+    .map(
+      (type) =>
+        found.conditions.find((condition) => condition.type === type) ?? { type, status: 'Unknown', reason: '' },
+    )
     .find(({ status }) => status !== 'True');
   // When installed with the Configuration package, the function is referenced by digest and has no version tag.
   if (failing === undefined && /\/[^/:]+@/.test(found.package)) return good('healthy, pinned by digest');
@@ -330,7 +333,7 @@ export const runChecks = (
     at: new Date(prerequisites.now).toISOString(),
     beforeInstall: operator === undefined,
     ...omitUndefined({ installed: ifKnown(prerequisites.served)?.has(API_VERSION) }),
-    result: WORST_FIRST.find((one) => results.has(one)) ?? 'Unknown',
+    result: WORST_FIRST.find((result) => results.has(result)) ?? 'Unknown',
     groups,
   };
 };

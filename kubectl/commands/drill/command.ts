@@ -73,8 +73,8 @@ const readSecrets = ({ kube, namespace }: Connection, spec: EtcdClusterSpec) =>
 const readPlatform = async ({ kube, read }: Connection, spec: EtcdClusterSpec): Promise<DrillReport['platform']> => {
   const classes = ifKnown(await tryRead('', '', kube.list(resources.storageclasses)))?.items;
   const wanted = spec.storage?.storageClassName;
-  const storageClass = classes?.find((one) =>
-    wanted === undefined ? isDefaultClass(one) : one.metadata.name === wanted,
+  const storageClass = classes?.find((candidate) =>
+    wanted === undefined ? isDefaultClass(candidate) : candidate.metadata.name === wanted,
   );
   return {
     plugin: `v${release.version}`,

@@ -95,7 +95,7 @@ export const drillPod = (
 ): Pod => {
   const { metadata: { labels = {}, namespace = '' } = {}, spec: running = { containers: [] } } = archiver;
   const { image, command = [], env, resources, volumeMounts = [] } = agentContainer(archiver) ?? {};
-  const mounts = volumeMounts.filter((one) => one.name.startsWith('members-') === (args[0] === 'drill-client'));
+  const mounts = volumeMounts.filter((mount) => mount.name.startsWith('members-') === (args[0] === 'drill-client'));
   const { metadata, spec } = helperPod(member, {
     labels: {
       ...snapshotSelector(labels[LABELS.snapshotOf] ?? ''),
@@ -114,11 +114,11 @@ export const drillPod = (
           volumeMounts: mounts,
         },
       ],
-      volumes: (running.volumes ?? []).filter((volume) => mounts.some((one) => one.name === volume.name)),
+      volumes: (running.volumes ?? []).filter((volume) => mounts.some((mount) => mount.name === volume.name)),
     },
   });
   // A ReadWriteOnce store can be mounted only on the archiver's node.
-  const placement = spec.volumes?.some((one) => one.persistentVolumeClaim)
+  const placement = spec.volumes?.some((volume) => volume.persistentVolumeClaim)
     ? omitUndefined({ nodeName: running.nodeName })
     : {};
   return {
@@ -135,7 +135,7 @@ export const drillPod = (
  */
 export const withCrashContainer = ({ metadata: { name = '', namespace = '' } = {}, spec }: Pod, archiver: Pod): Pod => {
   const { image, command: [node = ''] = [] } = agentContainer(archiver) ?? {};
-  const { securityContext } = spec?.containers.find((one) => one.name === CONTAINER) ?? {};
+  const { securityContext } = spec?.containers.find((container) => container.name === CONTAINER) ?? {};
   const crash = {
     name: DRILL_CONTAINER,
     targetContainerName: CONTAINER,

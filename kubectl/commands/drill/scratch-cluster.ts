@@ -64,7 +64,7 @@ export class ScratchCluster {
 
   async condition(type: string): Promise<(DrillCause & { readonly status: string }) | undefined> {
     const { status } = (await this.connection.kube.get(this.ref(resources.etcdclusters))) ?? {};
-    const found = status?.conditions?.find((one) => one.type === type);
+    const found = status?.conditions?.find((condition) => condition.type === type);
     return found && { message: '', ...found };
   }
 
@@ -80,7 +80,7 @@ export class ScratchCluster {
     }
     const problems = await Promise.all(
       Object.entries(PROBLEMS).map(async ([type, status]) =>
-        [await this.condition(type)].filter((one) => one?.status === status),
+        [await this.condition(type)].filter((condition) => condition?.status === status),
       ),
     );
     const { reason = 'Timeout', message = '' } = problems.flat()[0] ?? {};
@@ -97,7 +97,7 @@ export class ScratchCluster {
   waitForMembers(replaced: readonly Stored<Pod>[] = []): Promise<Stored<Pod>[]> {
     return this.waitFor('all members to be ready', async () => {
       const voters = await this.#list(resources.pods, `${LABELS.cluster}=${this.name},${LABELS.role}=${ROLE_VOTER}`);
-      const isOld = ({ metadata }: Stored<Pod>): boolean => replaced.some((one) => one.metadata.uid === metadata.uid);
+      const isOld = ({ metadata }: Stored<Pod>): boolean => replaced.some((pod) => pod.metadata.uid === metadata.uid);
       const isComplete = voters.length === DRILL_MEMBERS && !voters.some(isOld);
       return (await this.#is('Ready')) && isComplete && voters;
     });
@@ -145,7 +145,8 @@ export class ScratchCluster {
       .catch(({ message }: Error) => {
         throw new DrillFailure(this.signal?.aborted ? INTERRUPTED : { reason: 'KubectlFailed', message });
       });
-    const restarts = (of?: Pod) => of?.status?.containerStatuses?.find((one) => one.name === CONTAINER)?.restartCount;
+    const restarts = (of?: Pod) =>
+      of?.status?.containerStatuses?.find((container) => container.name === CONTAINER)?.restartCount;
     await this.waitFor(`etcd in ${name} to restart`, async () => {
       const now = await this.connection.kube.get(this.ref(resources.pods, name));
       if (restarts(now) !== restarts(pod)) return true;

@@ -43,7 +43,8 @@ export const drillSteps = (
       const samples = await cluster.readSamples(client);
       return samples.length > before && samples.at(-1)?.lost !== undefined && samples;
     });
-    const largest = (field: keyof DrillSample): number => Math.max(...all.slice(seen).map((one) => one[field] ?? 0));
+    const largest = (field: keyof DrillSample): number =>
+      Math.max(...all.slice(seen).map((sample) => sample[field] ?? 0));
     const measurement = { longestPauseMs: largest('pauseMs'), lostWrites: largest('lost') };
     seen = all.length;
     return measurement;

@@ -30,7 +30,7 @@ export const defaultSince = (observed: ObservedCluster, clusterID: string, until
   const end =
     until ??
     knownWindows(observed, clusterID).at(-1)?.to ??
-    earlierHistories(observed).find((one) => one.clusterID === clusterID)?.replacedAt;
+    earlierHistories(observed).find((history) => history.clusterID === clusterID)?.replacedAt;
   return formatTime((end === undefined ? observed.now : Date.parse(end)) - DEFAULT_RANGE_MS);
 };
 
@@ -46,8 +46,9 @@ const suggestRestore = (
   const { name, quorum } = observed;
   const before = ({ revision }: HistoryEntry): number => Number(revision) - 1;
   const canUndo = (entry: HistoryEntry): boolean =>
-    windows.some((one) => Number(one.fromRevision) <= before(entry) && before(entry) <= Number(one.toRevision)) &&
-    findTargetBlocker(observed, { revision: String(before(entry)), clusterID }, undefined, kubectl) === undefined;
+    windows.some(
+      (window) => Number(window.fromRevision) <= before(entry) && before(entry) <= Number(window.toRevision),
+    ) && findTargetBlocker(observed, { revision: String(before(entry)), clusterID }, undefined, kubectl) === undefined;
   const example = entries
     .filter(canUndo)
     .sort((a, b) => a.deletes - b.deletes)
@@ -86,7 +87,9 @@ export const historyCommandLine = (name: string, prefix: string, clusterID: stri
 /** A search covers one cluster ID, so point to the others within its range. */
 export const suggestEarlierHistories = (observed: ObservedCluster, query: BoundedQuery, kubectl: Kubectl): Action[] =>
   earlierHistories(observed)
-    .filter((one) => one.clusterID !== query.clusterID && Date.parse(one.replacedAt) > Date.parse(query.since))
+    .filter(
+      (history) => history.clusterID !== query.clusterID && Date.parse(history.replacedAt) > Date.parse(query.since),
+    )
     .map(({ clusterID, replacedAt }) => ({
       purpose: `list the changes before the restore or recovery ${ago(observed.now, replacedAt)}`,
       command: historyCommandLine(observed.name, query.prefix, clusterID, kubectl),

@@ -26,8 +26,8 @@ const headline = ({ name, clusterID, prefix, deletesOnly, since, until, at }: Cl
 
 const gapsInRange = ({ windows, since, at, until = at }: ClusterHistory): string[] =>
   withGaps(windows)
-    .filter((one) => !one.restorable && Date.parse(one.to) > Date.parse(since))
-    .filter((one) => Date.parse(one.from) < Date.parse(until))
+    .filter((range) => !range.restorable && Date.parse(range.to) > Date.parse(since))
+    .filter((range) => Date.parse(range.from) < Date.parse(until))
     .map(({ from, to }) => `Changes between ${from} and ${to} may be missing, and cannot be restored.`);
 
 const describeReach = ({ windows }: ClusterHistory): string =>

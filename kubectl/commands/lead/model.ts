@@ -48,7 +48,7 @@ export const buildLeaderChange = (
   const quorum = ifKnown(observed.quorum);
   const stopped = requestedAt === undefined ? 'Refused' : 'Failed';
   if (isAdoptedInPlace(quorum)) return report(stopped, ADOPTED_REFUSAL);
-  const own = buildStatus(observed).members?.find((one) => one.name === name && one.adopted !== true);
+  const own = buildStatus(observed).members?.find((member) => member.name === name && member.adopted !== true);
   if (quorum?.spec.suspend === true && own?.role !== 'Leader')
     return report(stopped, `${cluster} is suspended, so leadership is not transferred until you remove spec.suspend.`);
   if (hasLeadRequest(member)) {

@@ -178,7 +178,7 @@ describe('kubectl etcd migrate', () => {
     assert.match(String(warnings), /only with --no-hooks, because Job mydb-teardown/);
     assert.doesNotMatch(JSON.stringify(git), new RegExp(btoa('key')));
     const specs = ['server', 'operator', 'peer'].map(
-      (one) => world.get('certificate', `mydb-new-${one}-certificate`)?.spec,
+      (role) => world.get('certificate', `mydb-new-${role}-certificate`)?.spec,
     );
     assert.deepEqual(
       specs.map((spec) => spec?.issuerRef.name),
@@ -231,10 +231,10 @@ describe('kubectl etcd migrate', () => {
     );
     const { manifest } = decodeRelease(world.get('secret', 'sh.helm.release.v1.mydb.v1')?.data?.release ?? '');
     const deleted = parseAllDocuments(manifest).filter(
-      (one) => one.getIn(['metadata', 'annotations', 'helm.sh/resource-policy']) !== 'keep',
+      (document) => document.getIn(['metadata', 'annotations', 'helm.sh/resource-policy']) !== 'keep',
     );
     assert.deepEqual(
-      deleted.map((one) => one.get('kind')),
+      deleted.map((document) => document.get('kind')),
       ['PodDisruptionBudget'],
     );
   });

@@ -112,7 +112,7 @@ const namespaceOf = (flag: string, given: unknown): string | undefined => {
 
 export const parseRequest = ({ name, options }: CommandArgs): Request => {
   const mode = text(options.mode)?.toLowerCase().replace('-', '');
-  const source = SOURCES.find((one) => one === options.source);
+  const source = SOURCES.find((known) => known === options.source);
   const version = text(options.version)?.replace(/^v/, '');
   expect(mode === undefined || mode === 'inplace' || mode === 'join', '--mode must be in-place or join.');
   expect(source === options.source, `--source must be one of ${SOURCES.join(', ')}.`);

@@ -72,12 +72,12 @@ export class World implements Site {
     this.api.store.forceRemove({ resource: KINDS[kind], namespace: NAMESPACE, name });
   }
 
-  async create(one: Manifest): Promise<Stored<KubeObject>> {
+  async create(manifest: Manifest): Promise<Stored<KubeObject>> {
     const kind =
-      ALL_KINDS.find((key) => KINDS[key].kind === one.kind && apiVersionOf(KINDS[key]) === one.apiVersion) ??
-      assert.fail(one.kind);
-    const name = one.metadata?.name ?? '';
-    const stored = this.set(kind, name, one);
+      ALL_KINDS.find((key) => KINDS[key].kind === manifest.kind && apiVersionOf(KINDS[key]) === manifest.apiVersion) ??
+      assert.fail(manifest.kind);
+    const name = manifest.metadata?.name ?? '';
+    const stored = this.set(kind, name, manifest);
     if (kind === 'certificate') this.#issue();
     const spec = kind === 'statefulSet' ? this.get(kind, name)?.spec : undefined;
     for (const pod of spec === undefined ? [] : PODS.map((_, at) => `${name}-${at}`)) {
@@ -183,7 +183,8 @@ export class World implements Site {
     };
     return {
       ...kube,
-      create: (of, one) => writing(`create ${of.kind} ${one.metadata?.name}`, () => kube.create(of, one)),
+      create: (of, manifest) =>
+        writing(`create ${of.kind} ${manifest.metadata?.name}`, () => kube.create(of, manifest)),
       mergePatch: (ref, patch, options) =>
         writing(`patch ${ref.resource.kind} ${ref.name}`, () => kube.mergePatch(ref, patch, options)),
       delete: (ref, options) => writing(`delete ${ref.resource.kind} ${ref.name}`, () => kube.delete(ref, options)),
@@ -191,10 +192,10 @@ export class World implements Site {
         of.group === 'cert-manager.io' && !this.hasCertManager
           ? Promise.reject(new KubeError('NotServed', ''))
           : kube.list(of, options),
-      dryRunCreate: async (of, one) => {
-        if (of.kind !== ACCESS_REVIEWS.kind) return await kube.dryRunCreate(of, one);
-        const { verb, resource } = (one as unknown as SelfSubjectAccessReview).spec.resourceAttributes ?? {};
-        return { ...one, status: { allowed: this.denied !== `${verb} ${resource}` } };
+      dryRunCreate: async (of, manifest) => {
+        if (of.kind !== ACCESS_REVIEWS.kind) return await kube.dryRunCreate(of, manifest);
+        const { verb, resource } = (manifest as unknown as SelfSubjectAccessReview).spec.resourceAttributes ?? {};
+        return { ...manifest, status: { allowed: this.denied !== `${verb} ${resource}` } };
       },
     };
   }
@@ -219,7 +220,7 @@ export class World implements Site {
       name,
     );
     const { clusters } = JSON.parse(output.slice(output.search(/^\{$/m)));
-    return { code, ...clusters.find((one: ClusterReport) => one.name === 'mydb') };
+    return { code, ...clusters.find((report: ClusterReport) => report.name === 'mydb') };
   }
 
   /** Every object except the operator's, without what the API server assigns. */
@@ -228,7 +229,7 @@ export class World implements Site {
       ['uid', 'resourceVersion', 'generation', 'observedGeneration', 'managedFields'].includes(key) ||
       (key === 'annotations' && JSON.stringify(value) === '{}');
     const entries = ALL_KINDS.filter((kind) => kind !== 'quorum').flatMap((kind) =>
-      this.list(kind).map((one) => [`${kind}/${one.metadata.name}`, one]),
+      this.list(kind).map((object) => [`${kind}/${object.metadata.name}`, object]),
     );
     return JSON.parse(
       JSON.stringify(Object.fromEntries(entries), (key, value) => (isNoise(key, value) ? undefined : value)),
@@ -245,7 +246,7 @@ export const installRelease = (
   const hooks = jobs.map((name) => ({ kind: 'Job', name, events: [event] }));
   const dataStore = event === 'pre-delete' ? [object('kamaji.clastix.io/v1alpha1', 'DataStore', 'default', {})] : [];
   const manifest = [...manifests, ...dataStore]
-    .map((one) => `---\n# Source: etcd/templates/all.yaml\n${stringify(one)}`)
+    .map((manifest) => `---\n# Source: etcd/templates/all.yaml\n${stringify(manifest)}`)
     .join('');
   const release = object(
     'v1',

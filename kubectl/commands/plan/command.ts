@@ -344,7 +344,9 @@ const buildForecast = async (ctx: CommandContext, args: CommandArgs): Promise<Cl
     return { ...head, outcome: 'Refused', ...NOTHING, refusal, remarks: [], notShown: [] };
   }
   const running = etcdCluster === undefined || observed === undefined ? undefined : asRunning(etcdCluster, observed);
-  const image = running?.members[0]?.spec.template.spec.containers.find((one) => one.name === CONTAINER)?.image;
+  const image = running?.members[0]?.spec.template.spec.containers.find(
+    (container) => container.name === CONTAINER,
+  )?.image;
   const { installed, notShown } = await readInstalled(reader, namespace, etcdCluster, image);
   const desired = userSpec(validated);
   if (isTakingOver(running, desired)) {

@@ -20,7 +20,7 @@ export const withNameCheck = async (
   if (outcome === 'Refused') return forecast;
   const reads = await Promise.all(
     forecast.objects.flatMap(({ change, kind, name }) => {
-      const resource = KINDS.find((one) => one.kind === kind);
+      const resource = KINDS.find((candidate) => candidate.kind === kind);
       if (change !== 'Created' || resource === undefined) return [];
       const taken = kube
         .get({ resource, namespace, name }, { signal, deadlineMs })

@@ -87,7 +87,7 @@ export const acceptedSpec = ({ etcdCluster, quorum }: ObservedCluster): Accepted
  */
 const leaves = (value: unknown, path = '', name = ''): [path: string, value: unknown][] =>
   isRecord(value) && Object.keys(value).length > 0
-    ? Object.entries(value).flatMap(([key, one]) => leaves(one, path === '' ? key : `${path}.${key}`, key))
+    ? Object.entries(value).flatMap(([key, child]) => leaves(child, path === '' ? key : `${path}.${key}`, key))
     : [[path, redactObject(value, name)]];
 
 const isWithin = (path: string, other: string): boolean => path === other || path.startsWith(`${other}.`);
@@ -157,10 +157,10 @@ export const buildPolicyReport = (
     condition?.status === 'False' && hasTrait(condition.reason, 'policyRefusal') ? causeOf(condition) : undefined;
   // Values from a policy may remain after it was deleted or stopped matching.
   const names = [...new Set([...(status.matched ?? []), ...appliedPolicies.map((applied) => applied.name)])];
-  const policies = names.map((one) => {
-    const policy = ifKnown(found)?.find(({ metadata }) => metadata.name === one);
-    const applied = appliedPolicies.find((given) => given.name === one);
-    return matchedPolicy(one, policy, applied, status);
+  const policies = names.map((policyName) => {
+    const policy = ifKnown(found)?.find(({ metadata }) => metadata.name === policyName);
+    const applied = appliedPolicies.find((given) => given.name === policyName);
+    return matchedPolicy(policyName, policy, applied, status);
   });
   return {
     apiVersion: OUTPUT_VERSION,

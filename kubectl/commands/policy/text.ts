@@ -29,7 +29,7 @@ const headline = ({ name, state, fields }: ClusterPolicies): string => {
 const formatValue = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
 
 const fieldRow = ({ field, value, policy, insteadOf }: EffectiveField): Cell[] => {
-  const others = insteadOf.map((one) => `${formatValue(one.value)} from ${one.policy}`).join(', ');
+  const others = insteadOf.map((overridden) => `${formatValue(overridden.value)} from ${overridden.policy}`).join(', ');
   return [
     field,
     { text: policy ?? 'spec', tone: policy === undefined ? undefined : 'bold' },

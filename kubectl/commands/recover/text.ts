@@ -48,7 +48,7 @@ const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] 
     : table(
         { ...page, width: page.width - 4 },
         ['DATA', 'KIND', 'REVISION', 'CREATED', 'LOST'],
-        data.map((one) => sourceRow(one, now)),
+        data.map((source) => sourceRow(source, now)),
       ).map((line) => `    ${line}`)),
 ];
 

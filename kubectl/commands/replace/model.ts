@@ -31,7 +31,7 @@ const votesWithout = ({ members = [] }: ClusterStatus, voters: readonly string[]
   const staying = voters.filter((name) => name !== member);
   return {
     staying,
-    serving: staying.filter((name) => members.some((one) => one.name === name && one.serving)),
+    serving: staying.filter((name) => members.some((member) => member.name === name && member.serving)),
     needed: Math.floor(staying.length / 2) + 1,
   };
 };
@@ -141,7 +141,7 @@ export const planReplacement = (observed: ObservedCluster, member: EtcdMember, k
     return followReplacement(observed, name, undefined);
   const status = buildStatus(observed);
   const votes = votesWithout(status, ifKnown(observed.quorum)?.status?.voters ?? [], name);
-  const { problem, serving = false } = status.members?.find((one) => one.name === name) ?? {};
+  const { problem, serving = false } = status.members?.find((member) => member.name === name) ?? {};
   const why = findBlocker(observed, member, votes, serving, kubectl);
   const rest = {
     ...omitUndefined({ others: votes.serving, incarnation: member.status?.incarnation }),
@@ -168,7 +168,7 @@ export const followReplacement = (
   const member = ifKnown(observed.members)?.find(({ metadata }) => metadata.name === name);
   const { operation, surge, conditions } = ifKnown(observed.quorum)?.status ?? {};
   const status = buildStatus(observed);
-  const { pod, phase = 'Pending', serving, problem } = status.members?.find((one) => one.name === name) ?? {};
+  const { pod, phase = 'Pending', serving, problem } = status.members?.find((member) => member.name === name) ?? {};
   const isLeaving = member === undefined || member.metadata.deletionTimestamp !== undefined;
   const incarnation = member?.status?.incarnation;
   const isNew = !isLeaving && incarnation !== undefined && incarnation !== (former ?? surge?.incarnation);
@@ -177,10 +177,10 @@ export const followReplacement = (
     const says = `${name} was replaced. The new member is serving from a new volume${pod === undefined ? '' : `, as Pod ${pod}`}.`;
     return { ...buildReport(ref, 'Done', says), ...rest };
   }
-  const stalled = conditions?.find((one) => one.type === 'Stalled' && one.status === 'True');
+  const stalled = conditions?.find((condition) => condition.type === 'Stalled' && condition.status === 'True');
   if (stalled !== undefined && isLeaving)
     return { ...buildReport(ref, 'Running', `Waiting: ${stalled.reason}: ${stalled.message}`), ...rest };
-  const isReady = conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
+  const isReady = conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') === true;
   if (member === undefined && observed.members.known && isReady && surge === undefined)
     return buildReport(ref, 'Done', `${name} was replaced by a member with another name.`);
   if (isNew && serving === true && operation?.kind === 'RemoveMember')

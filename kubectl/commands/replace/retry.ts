@@ -32,7 +32,7 @@ export const hasRetryRequest = ({ metadata }: EtcdMember): boolean =>
 export const buildRetry = (observed: ObservedCluster, member: EtcdMember, isRequested: boolean): MemberRetry => {
   const name = member.metadata.name ?? '';
   const status = buildStatus(observed);
-  const { serving = false, problem: own } = status.members?.find((one) => one.name === name) ?? {};
+  const { serving = false, problem: own } = status.members?.find((member) => member.name === name) ?? {};
   // Only the cluster's condition reports that repairs are exhausted. The member's condition just reports its problem.
   const exhausted =
     status.waitsFor?.reason === 'RepairExhausted' && status.waitsFor.details?.members?.includes(name) === true;

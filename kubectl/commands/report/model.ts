@@ -42,7 +42,7 @@ export const filterOperatorLog = (text: string, namespace: string, cluster: stri
   const isOurs = isAbout(namespace, cluster);
   return text
     .split('\n')
-    .filter((line) => parseLog('', line).some((one) => isOurs(one) || !/=[a-z0-9-]+\/[a-z0-9-]/.test(one.says)))
+    .filter((line) => parseLog('', line).some((entry) => isOurs(entry) || !/=[a-z0-9-]+\/[a-z0-9-]/.test(entry.says)))
     .join('\n');
 };
 

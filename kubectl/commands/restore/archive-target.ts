@@ -57,7 +57,7 @@ export const storedWindows = (
   const continuous = observed.schedule && ifKnown(observed.schedule);
   const isOwn = continuous?.metadata.name === observed.name || contents?.archiveURI === observedArchive(observed)?.uri;
   return contents !== undefined && isOwn
-    ? (contents.histories.find((one) => one.clusterID === clusterID)?.windows ?? [])
+    ? (contents.histories.find((history) => history.clusterID === clusterID)?.windows ?? [])
     : undefined;
 };
 
@@ -92,7 +92,8 @@ const findNeighbours = (
   target: ArchiveTarget,
   isComplete: boolean,
 ): { readonly previous: ArchiveWindow | undefined; readonly next: ArchiveWindow } | undefined => {
-  if ((target.time ?? target.revision) === undefined || windows.some((one) => isCovered(target, one))) return undefined;
+  if ((target.time ?? target.revision) === undefined || windows.some((window) => isCovered(target, window)))
+    return undefined;
   const index = windows.findIndex(({ to, toRevision }) => compareTarget(target, to, toRevision) <= 0);
   const [previous, next] = [windows[index - 1], windows[index]];
   // A full list in a status may omit older windows.
@@ -115,7 +116,7 @@ const suggestElsewhere = (
   const uri = observedArchive(observed)?.uri;
   if (store?.read === true) {
     return store.histories
-      .filter(({ windows }) => windows.some((one) => isCovered(target, one)))
+      .filter(({ windows }) => windows.some((window) => isCovered(target, window)))
       .map(({ clusterID }) => ({
         purpose: 'or use another history that has this target',
         command: kubectl(restoreAtCommand(observed.name, at, clusterID)),

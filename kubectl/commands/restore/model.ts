@@ -105,7 +105,7 @@ export const findActiveRestore = (restores: readonly EtcdRestore[], cluster: str
   restores
     .filter(replacesAllData)
     .filter(isForCluster(cluster))
-    .find((one) => !isFinished(one));
+    .find((restore) => !isFinished(restore));
 
 /** What each phase means for clients. The condition's message only repeats this unless the restore is blocked. */
 const describePhases = (source: Source): Readonly<Record<string, string>> => ({
@@ -314,17 +314,17 @@ const listSources = (
   const { name } = observed;
   const { missingSnapshots = [], histories = [] } = contentsOf(store) ?? {};
   const choices = snapshots
-    .filter((one) => one.spec.clusterRef.name === name && findSnapshotBlocker(one) === undefined)
+    .filter((snapshot) => snapshot.spec.clusterRef.name === name && findSnapshotBlocker(snapshot) === undefined)
     .filter(({ metadata }) => !missingSnapshots.includes(metadata.name ?? ''))
-    .filter((one) => !lacksKey(one, observed, store))
-    .map((one) => toChoice(observed, one, revision))
+    .filter((snapshot) => !lacksKey(snapshot, observed, store))
+    .map((snapshot) => toChoice(observed, snapshot, revision))
     .toSorted((a, b) => (b.takenAt ?? '').localeCompare(a.takenAt ?? ''));
   const decrypt = backupDestination(observed)?.encryption === undefined ? '' : ' --decrypt';
   const actions = [
     ...(choices.length === 0
       ? []
       : [{ purpose: 'restore a snapshot', command: kubectl(`etcd restore ${name} SNAPSHOT`) }]),
-    ...(histories.some((one) => one.snapshots.length > 0)
+    ...(histories.some((history) => history.snapshots.length > 0)
       ? [{ purpose: 'restore any snapshot in the store', command: kubectl(`etcd restore ${name} URI${decrypt}`) }]
       : []),
     ...suggestTargets(observed, store, kubectl),

@@ -32,7 +32,7 @@ const describeSteps = (source: Source): string[] => [
 export const restoreText = (page: Page, report: ClusterRestore): string => {
   const { windows = [], remarks, name, stage, loses = '', manifest, store, at } = report;
   if (stage !== 'Ready' || manifest === undefined) {
-    const isInStore = contentsOf(store)?.histories.some((one) => equalJson(one.windows, windows)) === true;
+    const isInStore = contentsOf(store)?.histories.some((history) => equalJson(history.windows, windows)) === true;
     return sections(
       choicesText(page, report),
       isInStore ? [] : windowsText(page, windows),

@@ -153,10 +153,10 @@ export const buildSnapshotList = (
 
 export const withStore = (list: SnapshotList, store: StoreListing | undefined): SnapshotList => ({
   ...list,
-  items: list.items.map((one) => ({
-    ...one,
-    ...(contentsOf(store)?.missingSnapshots.includes(one.name) ? { missing: true } : {}),
-    ...(contentsOf(store)?.snapshotsWithoutKey?.includes(one.name) ? { keyMissing: true } : {}),
+  items: list.items.map((snapshot) => ({
+    ...snapshot,
+    ...(contentsOf(store)?.missingSnapshots.includes(snapshot.name) ? { missing: true } : {}),
+    ...(contentsOf(store)?.snapshotsWithoutKey?.includes(snapshot.name) ? { keyMissing: true } : {}),
   })),
   ...omitUndefined({ store }),
 });
@@ -173,9 +173,9 @@ const storesUsableSnapshot = (store: StoreListing | undefined): boolean => {
 /** Exits with 0 only if every cluster has a finished snapshot and the latest one is usable. */
 export const listExitCode = ({ items, cluster, store }: SnapshotList): ExitCode => {
   const ended = items.filter(({ phase }) => phase === 'Complete' || phase === 'Failed');
-  const clusters = new Set(cluster === undefined ? items.map((one) => one.cluster) : [cluster]);
+  const clusters = new Set(cluster === undefined ? items.map((snapshot) => snapshot.cluster) : [cluster]);
   const isSafe = (name: string): boolean => {
-    const last = ended.find((one) => one.cluster === name);
+    const last = ended.find((snapshot) => snapshot.cluster === name);
     // After a disaster, only the store knows the snapshots.
     return last === undefined ? storesUsableSnapshot(store) : isUsable(last);
   };

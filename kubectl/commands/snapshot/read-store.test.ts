@@ -48,7 +48,7 @@ const putSnapshot = ({ store }: FakeApi, name: string): void => {
 };
 
 const run = async (api: FakeApi, command: Command, args: Partial<CommandArgs>, user: User = {}) => {
-  const find = () => api.store.list(resources.pods).find((one) => one.metadata.name.includes('-backups-'));
+  const find = () => api.store.list(resources.pods).find((pod) => pod.metadata.name.includes('-backups-'));
   let pod: Pod | undefined;
   const start = (): void => {
     pod = find() as Pod | undefined;
@@ -68,7 +68,7 @@ const wordsOf = (command: string): string[] =>
 
 /** Runs a printed restore through the real argument parser, and returns the source that it requests. */
 const sourceOf = async (api: FakeApi, command: string): Promise<unknown> => {
-  const execute = async (one: Command, _: unknown, args: CommandArgs) => (await runAs(api, one, args)).code;
+  const execute = async (command: Command, _: unknown, args: CommandArgs) => (await runAs(api, command, args)).code;
   await runProgram([...wordsOf(command).slice(2), '--yes'], execute, { out: assert.fail, err: assert.fail });
   return (api.store.list(resources.etcdrestores)[0] as unknown as EtcdRestore).spec.source;
 };

@@ -20,11 +20,11 @@ export const formatProof = ({ proof, proving, problem }: SnapshotInfo, now: numb
   return `${labels[proof.result]} ${ago(now, proof.time) ?? '-'}${archive}`;
 };
 
-const proofText = (one: SnapshotInfo, now: number): Cell => {
-  const text = formatProof(one, now);
-  return one.proof === undefined
+const proofText = (snapshot: SnapshotInfo, now: number): Cell => {
+  const text = formatProof(snapshot, now);
+  return snapshot.proof === undefined
     ? text
-    : { text, tone: one.proof.result === 'Passed' && !isArchiveFaulty(one.proof.archive) ? 'good' : 'bad' };
+    : { text, tone: snapshot.proof.result === 'Passed' && !isArchiveFaulty(snapshot.proof.archive) ? 'good' : 'bad' };
 };
 
 export const PHASE_LABELS = {
@@ -34,16 +34,19 @@ export const PHASE_LABELS = {
   Failed: 'failed',
 } as const;
 
-const snapshotRow = (one: SnapshotInfo, now: number, isAll: boolean): Cell[] => [
-  one.name,
-  ...(isAll ? [one.cluster] : []),
-  one.missing === true || one.keyMissing === true
-    ? { text: one.missing === true ? 'missing' : 'key missing', tone: 'bad' }
-    : { text: PHASE_LABELS[one.phase], tone: isUsable(one) ? 'good' : one.phase === 'Failed' ? 'bad' : 'warn' },
-  ago(now, one.takenAt) ?? '-',
-  one.revision ?? '-',
-  one.sizeBytes === undefined ? '-' : formatBytes(one.sizeBytes),
-  proofText(one, now),
+const snapshotRow = (snapshot: SnapshotInfo, now: number, isAll: boolean): Cell[] => [
+  snapshot.name,
+  ...(isAll ? [snapshot.cluster] : []),
+  snapshot.missing === true || snapshot.keyMissing === true
+    ? { text: snapshot.missing === true ? 'missing' : 'key missing', tone: 'bad' }
+    : {
+        text: PHASE_LABELS[snapshot.phase],
+        tone: isUsable(snapshot) ? 'good' : snapshot.phase === 'Failed' ? 'bad' : 'warn',
+      },
+  ago(now, snapshot.takenAt) ?? '-',
+  snapshot.revision ?? '-',
+  snapshot.sizeBytes === undefined ? '-' : formatBytes(snapshot.sizeBytes),
+  proofText(snapshot, now),
 ];
 
 const retentionLines = ({ snapshot, noncurrentBytes, unreadable, error }: RetentionNote): string[] =>
@@ -75,10 +78,12 @@ export const snapshotsText = (page: Page, list: SnapshotList, kubectl: (rest: st
     table(
       page,
       head,
-      items.map((one) => snapshotRow(one, now, isAll)),
+      items.map((snapshot) => snapshotRow(snapshot, now, isAll)),
     ),
-    items.flatMap((one) =>
-      one.problem === undefined ? [] : labelled(page, '', [`${one.name}: ${formatCause(now, one.problem)}`], 'warn'),
+    items.flatMap((snapshot) =>
+      snapshot.problem === undefined
+        ? []
+        : labelled(page, '', [`${snapshot.name}: ${formatCause(now, snapshot.problem)}`], 'warn'),
     ),
     (list.retention ?? []).flatMap(retentionLines).flatMap((line) => labelled(page, '', [line], 'warn')),
     good === undefined

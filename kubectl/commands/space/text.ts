@@ -13,12 +13,12 @@ export const spaceText = (page: Page, { name, at, snapshot, takenAt, sizeBytes, 
     table(
       page,
       ['SHARE', 'SIZE', 'KEYS', 'WRITES', 'PREFIX'],
-      prefixes.map((one) => [
-        `${Math.round((100 * one.sizeBytes) / Math.max(sizeBytes, 1))}%`,
-        formatBytes(one.sizeBytes),
-        String(one.keys),
-        String(one.writes),
-        one.prefix === '' ? 'all others, and keys without a slash' : one.prefix,
+      prefixes.map((usage) => [
+        `${Math.round((100 * usage.sizeBytes) / Math.max(sizeBytes, 1))}%`,
+        formatBytes(usage.sizeBytes),
+        String(usage.keys),
+        String(usage.writes),
+        usage.prefix === '' ? 'all others, and keys without a slash' : usage.prefix,
       ]),
     ),
     wrap(

@@ -55,8 +55,8 @@ describe('the timeline', () => {
   });
 
   it('pairs the events of a change by their annotations, regardless of their messages', () => {
-    const annotated = (one: Event, step: object): Event => ({
-      ...one,
+    const annotated = (original: Event, step: object): Event => ({
+      ...original,
       metadata: { annotations: toAnnotations(eventDetails({ kind: 'AddMember', target: 'demo-1', ...step } as Step)) },
     });
     const events = [

@@ -60,10 +60,10 @@ const readEventDetails = ({ metadata, message = '' }: Event): EventDetails =>
 const findEnd = (occurrences: readonly Occurrence[], { at, event }: Occurrence): Occurrence | undefined => {
   const name = readEventDetails(event).operation;
   return occurrences.find(
-    (one) =>
-      one.at >= at &&
-      hasTrait(one.event.reason ?? '', 'endsOperation') &&
-      readEventDetails(one.event).operation === name,
+    (occurrence) =>
+      occurrence.at >= at &&
+      hasTrait(occurrence.event.reason ?? '', 'endsOperation') &&
+      readEventDetails(occurrence.event).operation === name,
   );
 };
 
@@ -117,9 +117,9 @@ const podStopEntries = (events: readonly Event[]): Entry[] => {
     const member = pod.slice(0, pod.lastIndexOf('-'));
     return eventTimes(event).flatMap((at) =>
       announced.some(
-        (one) =>
-          readEventDetails(one).subjects.some((name) => name === pod || name === member) &&
-          eventTimes(one).some((time) => Math.abs(Date.parse(at) - Date.parse(time)) <= STOP_MS),
+        (announcement) =>
+          readEventDetails(announcement).subjects.some((name) => name === pod || name === member) &&
+          eventTimes(announcement).some((time) => Math.abs(Date.parse(at) - Date.parse(time)) <= STOP_MS),
       )
         ? []
         : [{ at, what: `Kubernetes stopped Pod ${pod}`, why: message, isTrouble: true }],
@@ -151,7 +151,7 @@ const eventEntries = (events: readonly Event[], changes: readonly Entry[], cover
     const isCovered =
       hasTrait(reason, 'coveredInTimeline') ||
       hasTrait(reason, 'endsOperation') ||
-      covered.some((one) => message.endsWith(one));
+      covered.some((coveredMessage) => message.endsWith(coveredMessage));
     const [first = '', last] = eventTimes(occurrence.event);
     // Repeated events produce one entry that spans from the first to the last.
     if (!Object.hasOwn(REASONS, reason) || isCovered || occurrence.at !== first) return [];

@@ -81,7 +81,10 @@ export const encodeFilter = (filter: ListFilter): string => new URLSearchParams(
 
 export const decodeFilter = (encoded: string): ListFilter => {
   const params = new URLSearchParams(encoded);
-  return { text: params.get('text') ?? '', group: STATE_GROUPS.find((one) => one === params.get('group')) ?? 'All' };
+  return {
+    text: params.get('text') ?? '',
+    group: STATE_GROUPS.find((group) => group === params.get('group')) ?? 'All',
+  };
 };
 
 /** Whether every word of the search text occurs in one of the fields, ignoring case. */

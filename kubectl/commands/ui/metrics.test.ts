@@ -24,7 +24,7 @@ const historyAfter = (...texts: readonly string[]): MetricsHistory =>
   );
 
 const logSync = (...counts: readonly (readonly number[])[]) =>
-  latestMemberMetrics(historyAfter(...counts.map((one) => metrics(100, one))))[0]?.logSync;
+  latestMemberMetrics(historyAfter(...counts.map((count) => metrics(100, count))))[0]?.logSync;
 
 describe('member metrics', () => {
   it('omits metrics that a member does not report', () => {

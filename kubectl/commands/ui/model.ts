@@ -171,6 +171,6 @@ export const buildClusterPage = (facts: PageInput, kubectl: Kubectl): ClusterPag
     archiveActions: status.archive === undefined ? [] : [showHistory(name, kubectl)],
     measures,
     database: describeDatabase(collectSizes(snapshots, history), measures, smallestVolume(observed)),
-    notShown: [...new Map(missing.map((one) => [one.what, one])).values()],
+    notShown: [...new Map(missing.map((part) => [part.what, part])).values()],
   };
 };

@@ -36,7 +36,7 @@ export const version: Command = {
       }
     },
     text: (_, { client, runtime, notShown }) => {
-      const others = (runtime ?? []).filter((one) => minorOf(one) !== minorOf(client));
+      const others = (runtime ?? []).filter((runtimeVersion) => minorOf(runtimeVersion) !== minorOf(client));
       return [
         `kubectl-etcd  ${client}`,
         ...(runtime === undefined ? [] : [`runtime       ${runtime.join(', ')}`]),

@@ -68,10 +68,9 @@ const readFile = ({ peek, ignore, warn }: Reader, parseYaml: ParseYaml): Flag[] 
 };
 
 const formatNanoseconds = (value: number): string => {
-  const [unit, size] = Object.entries({ h: 3_600e9, m: 60e9, s: 1e9 }).find(([, one]) => value % one === 0) ?? [
-    'ms',
-    1e6,
-  ];
+  const [unit, size] = Object.entries({ h: 3_600e9, m: 60e9, s: 1e9 }).find(
+    ([, unitSize]) => value % unitSize === 0,
+  ) ?? ['ms', 1e6];
   return `${value / size}${unit}`;
 };
 

@@ -80,7 +80,9 @@ export const withoutDefaults = (values: Json): Json => {
     // Helm copies the global values into those of the chart's own dependency.
     path === 'common.global' ||
     (OPTIONAL.includes(path) && isRecord(value) && value.enabled === false) ||
-    table.some(({ pattern, defaults }) => defaults.some((one) => equalJson(one, value)) && pattern.test(path));
+    table.some(
+      ({ pattern, defaults }) => defaults.some((defaultValue) => equalJson(defaultValue, value)) && pattern.test(path),
+    );
   const prune = (section: Json, prefix: string): Json =>
     Object.fromEntries(
       Object.entries(section)

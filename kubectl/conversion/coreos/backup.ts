@@ -29,7 +29,9 @@ const findCluster = ({ take, peek, warn, reject }: NamedReader, clusters: readon
     return { name: '', namespace: own };
   }
   const { name, namespace = own } = found;
-  const namespaces = clusters.filter((one) => one.name === name).map((one) => one.peek('metadata.namespace'));
+  const namespaces = clusters
+    .filter((cluster) => cluster.name === name)
+    .map((cluster) => cluster.peek('metadata.namespace'));
   if (own === undefined && namespaces.includes(undefined)) return { name, namespace: own };
   if (namespaces.length === 0)
     warn(path, `refers to a cluster ${name} that is not in the input; check spec.clusterRef`);
@@ -54,7 +56,7 @@ const MAX_BACKUPS = 'spec.backupPolicy.maxBackups';
 
 /** Rounds so that snapshots are no less frequent, and reach no less far back. */
 const convertPolicy = ({ takeCount, warn }: NamedReader, interval: number): Json => {
-  const [seconds, schedule] = SCHEDULES.findLast(([one]) => one <= interval) ?? EVERY_MINUTE;
+  const [seconds, schedule] = SCHEDULES.findLast(([period]) => period <= interval) ?? EVERY_MINUTE;
   if (seconds !== interval)
     warn(INTERVAL, `is ${interval}, which cron cannot express, so snapshots are taken every ${seconds} seconds`);
   const count = takeCount(MAX_BACKUPS) ?? 0;

@@ -64,8 +64,10 @@ export const convertCoreOS = (
     const metadata = convertMetadata(old.fields, old.name);
     const [key, cluster] =
       [...manifests].find(
-        ([, one]) =>
-          one.kind === 'EtcdCluster' && one.metadata.name === name && one.metadata.namespace === metadata.namespace,
+        ([, manifest]) =>
+          manifest.kind === 'EtcdCluster' &&
+          manifest.metadata.name === name &&
+          manifest.metadata.namespace === metadata.namespace,
       ) ?? [];
     if (key === undefined || cluster === undefined) {
       old.warn(

@@ -58,7 +58,10 @@ const TYPES = ['s3', 'gcs', 'abs', 'oss'];
 export const convertStore = (old: NamedReader): Json | undefined => {
   const isBackup = old.kind === 'EtcdBackup';
   const field = isBackup ? 'storageType' : 'backupStorageType';
-  const type = old.take(`spec.${field}`, isString)?.toLowerCase() ?? TYPES.find((one) => old.peek(`spec.${one}`)) ?? '';
+  const type =
+    old.take(`spec.${field}`, isString)?.toLowerCase() ??
+    TYPES.find((storeType) => old.peek(`spec.${storeType}`)) ??
+    '';
   if (!TYPES.includes(type)) old.reject(['spec', field], `must be one of ${TYPES.join(', ').toUpperCase()}`);
   if (type === 'oss') return undefined;
   const [, bucket, file = ''] = /^([^/:\s]+)\/(.+)$/.exec(old.take(`spec.${type}.path`, isString) ?? '') ?? [];

@@ -20,7 +20,7 @@ const DETACHED: Shape = { metadata: { ownerReferences: true, labels: { [LABELS.c
 const fits = (value: unknown, shape: Shape): boolean =>
   shape === true ||
   (isRecord(value) &&
-    Object.entries(value).every(([key, one]) => Object.hasOwn(shape, key) && fits(one, shape[key] ?? {})));
+    Object.entries(value).every(([key, field]) => Object.hasOwn(shape, key) && fits(field, shape[key] ?? {})));
 const edits = ({ patch, undo }: Edit, shape: Shape): boolean => fits(patch, shape) && fits(undo, shape);
 const is = ({ kind }: Id, ...kinds: readonly Kind[]): boolean => kinds.includes(kind);
 
@@ -29,20 +29,20 @@ export const hasOnlyAllowedWrites = ({ cluster, target, ...plan }: Plan): boolea
   cluster.name === target &&
   ('body' in cluster ? fits(cluster, { kind: true, name: true, body: SPEC }) : edits(cluster, SPEC)) &&
   plan.prerequisites.every(
-    (one) =>
-      one.name.startsWith(`${target}-`) &&
-      (is(one, 'secret')
-        ? fits(one.body, { data: { password: true, [TLS_FILES.cert]: true, [TLS_FILES.key]: true } })
-        : is(one, 'certificate', 'issuer', 'networkPolicy') && fits(one.body, SPEC)),
+    (manifest) =>
+      manifest.name.startsWith(`${target}-`) &&
+      (is(manifest, 'secret')
+        ? fits(manifest.body, { data: { password: true, [TLS_FILES.cert]: true, [TLS_FILES.key]: true } })
+        : is(manifest, 'certificate', 'issuer', 'networkPolicy') && fits(manifest.body, SPEC)),
   ) &&
-  (plan.scripts ?? []).every((one) => SCRIPTS.includes(one)) &&
-  plan.kept.every((one) => edits(one, KEPT)) &&
-  plan.services.every((one) => is(one, 'service') && edits(one, { spec: { selector: true, ports: true } })) &&
-  plan.retired.every((one) =>
-    is(one, 'service')
-      ? one.name === target && fits(one.body, REPLACED)
-      : is(one, 'budget', 'aenixCluster', 'aenixSchedule') && fits(one.body, RETIRED),
+  (plan.scripts ?? []).every((script) => SCRIPTS.includes(script)) &&
+  plan.kept.every((edit) => edits(edit, KEPT)) &&
+  plan.services.every((edit) => is(edit, 'service') && edits(edit, { spec: { selector: true, ports: true } })) &&
+  plan.retired.every((manifest) =>
+    is(manifest, 'service')
+      ? manifest.name === target && fits(manifest.body, REPLACED)
+      : is(manifest, 'budget', 'aenixCluster', 'aenixSchedule') && fits(manifest.body, RETIRED),
   ) &&
-  plan.schedules.every((one) => is(one, 'schedule') && fits(one.body, SPEC)) &&
-  plan.detached.every((one) => is(one, 'service', 'volume') && fits(one.patch, DETACHED)) &&
-  plan.leftovers.every((one) => is(one, 'statefulSet', 'member'));
+  plan.schedules.every((manifest) => is(manifest, 'schedule') && fits(manifest.body, SPEC)) &&
+  plan.detached.every((edit) => is(edit, 'service', 'volume') && fits(edit.patch, DETACHED)) &&
+  plan.leftovers.every((leftover) => is(leftover, 'statefulSet', 'member'));

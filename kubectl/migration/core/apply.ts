@@ -56,7 +56,7 @@ const rejection = (o: Observed): ReturnType<typeof condition> => {
   const { status } = clusterOf(o) ?? {};
   const rejected = condition(status, 'Accepted', 'False');
   const replaced = `Service/${replacedService(o.migration.plan)?.name}`;
-  return rejected?.reason === 'NameTaken' && status?.takenNames?.every((one) => one === replaced)
+  return rejected?.reason === 'NameTaken' && status?.takenNames?.every((takenName) => takenName === replaced)
     ? undefined
     : rejected;
 };
@@ -91,8 +91,8 @@ const check = (o: Observed): Step => {
   const awaitCA = (id: Id): Step | undefined =>
     id.kind === 'issuer' && secrets.some(({ name }) => name === id.name) ? awaitCertificate(o, id) : undefined;
   return (
-    first(prerequisites, (one) => awaitCA(one) ?? create(o, one)) ??
-    first(secrets, (one) => awaitCertificate(o, one)) ??
+    first(prerequisites, (prerequisite) => awaitCA(prerequisite) ?? create(o, prerequisite)) ??
+    first(secrets, (secret) => awaitCertificate(o, secret)) ??
     ('body' in cluster ? create(o, cluster) : patch(o, cluster, cluster.patch, 'Requesting the takeover in')) ??
     awaitVerdict(o)
   );
@@ -140,15 +140,15 @@ const handOver = (o: Observed): Step | undefined => {
         patchTakeover(o, { clusterID, keepOldMembers: true }, `Confirming cluster ID ${clusterID} in`))
       : undefined;
   const switching =
-    first(plan.services, (one) => patch(o, one, one.patch, 'Switching the selector of')) ??
+    first(plan.services, (service) => patch(o, service, service.patch, 'Switching the selector of')) ??
     replaceService(o) ??
     patchTakeover(o, { keepOldMembers: null }, 'Handing the old members over to');
   return (
-    first([...plan.kept, ...o.releases], (one) => patch(o, one, one.patch, 'Protecting')) ??
+    first([...plan.kept, ...o.releases], (edit) => patch(o, edit, edit.patch, 'Protecting')) ??
     confirm ??
     (switching && (awaitHandover(o) ?? switching)) ??
-    first(plan.schedules, (one) => create(o, one)) ??
-    first(plan.retired, (one) => remove(o, one))
+    first(plan.schedules, (schedule) => create(o, schedule)) ??
+    first(plan.retired, (manifest) => remove(o, manifest))
   );
 };
 
@@ -156,12 +156,12 @@ const cleanUp = (o: Observed): Step | undefined => {
   const { detached, leftovers } = o.migration.plan;
   const present = leftovers.filter(({ kind, name, uid }) => find(o.objects, kind, name)?.metadata.uid === uid);
   return (
-    first(detached, (one) => patch(o, one, one.patch, 'Keeping')) ??
-    first(present, (one) => {
-      if (one.kind === 'member')
-        return patch(o, one, { metadata: { finalizers: null } }, 'Releasing') ?? remove(o, one);
-      return find(o.objects, 'statefulSet', one.name)?.spec?.replicas === 0
-        ? remove(o, one)
+    first(detached, (edit) => patch(o, edit, edit.patch, 'Keeping')) ??
+    first(present, (leftover) => {
+      if (leftover.kind === 'member')
+        return patch(o, leftover, { metadata: { finalizers: null } }, 'Releasing') ?? remove(o, leftover);
+      return find(o.objects, 'statefulSet', leftover.name)?.spec?.replicas === 0
+        ? remove(o, leftover)
         : awaitOperator(o, 'Waiting for the StatefulSet to be scaled to zero');
     })
   );

@@ -17,7 +17,7 @@ const hasKey = (objects: Objects, { name, key }: SecretKey): boolean =>
 export const commandLine = ({ command = [], args = [] }: Container): string => [...command, ...args].join(' ');
 
 export const etcdContainer = (pod: PodSpec | undefined): Container | undefined => {
-  const servers = pod?.containers.filter((one) => !/\b(grpc-proxy|gateway) start\b/.test(commandLine(one)));
+  const servers = pod?.containers.filter((container) => !/\b(grpc-proxy|gateway) start\b/.test(commandLine(container)));
   return (
     servers?.find(({ name }) => name === 'etcd') ?? servers?.find(({ image = '' }) => /(^|\/)etcd([:@]|$)/.test(image))
   );
@@ -86,7 +86,7 @@ export const secretOf = (objects: Objects, etcd: EtcdProcess, flag: string): Sec
       const key = items === undefined ? path : items.find((item) => item.path === path)?.key;
       return key === undefined ? [] : [{ name, key }];
     })
-    .findLast((one) => hasKey(objects, one));
+    .findLast((secretKey) => hasKey(objects, secretKey));
 };
 
 /** The Secret that provides an environment variable. As in the kubelet, `env` overrides `envFrom`. */
@@ -101,5 +101,5 @@ export const secretOfVariable = (
   return (container.envFrom ?? [])
     .filter(({ prefix = '' }) => variable.startsWith(prefix))
     .map(({ secretRef, prefix = '' }) => ({ name: secretRef?.name ?? '', key: variable.slice(prefix.length) }))
-    .findLast((one) => hasKey(objects, one));
+    .findLast((secretKey) => hasKey(objects, secretKey));
 };

@@ -34,7 +34,9 @@ export const edit = (kind: Kind, object: Stored<KubeObject>, patch: Json): Edit 
 });
 
 export const withoutOwners = ({ metadata }: Stored<KubeObject>, owners: readonly Stored<KubeObject>[]): Json => {
-  const others = (metadata.ownerReferences ?? []).filter(({ uid }) => !owners.some((one) => one.metadata.uid === uid));
+  const others = (metadata.ownerReferences ?? []).filter(
+    ({ uid }) => !owners.some((owner) => owner.metadata.uid === uid),
+  );
   return { ownerReferences: others.length === 0 ? null : others };
 };
 
@@ -50,24 +52,26 @@ export const podDependencies = ({
   serviceAccountName,
 }: PodSpec): Id[] => {
   const projected = volumes.flatMap((volume) => volume.projected?.sources ?? []);
-  const env = [...containers, ...initContainers].flatMap((one) => one.env ?? []).map(({ valueFrom }) => valueFrom);
-  const envFrom = [...containers, ...initContainers].flatMap((one) => one.envFrom ?? []);
+  const env = [...containers, ...initContainers]
+    .flatMap((container) => container.env ?? [])
+    .map(({ valueFrom }) => valueFrom);
+  const envFrom = [...containers, ...initContainers].flatMap((container) => container.envFrom ?? []);
   return [
     ...named('secret', [
-      ...volumes.map((one) => one.secret?.secretName),
-      ...projected.map((one) => one.secret?.name),
-      ...env.map((one) => one?.secretKeyRef?.name),
-      ...envFrom.map((one) => one.secretRef?.name),
-      ...imagePullSecrets.map((one) => one.name),
+      ...volumes.map((volume) => volume.secret?.secretName),
+      ...projected.map((source) => source.secret?.name),
+      ...env.map((source) => source?.secretKeyRef?.name),
+      ...envFrom.map((source) => source.secretRef?.name),
+      ...imagePullSecrets.map((reference) => reference.name),
     ]),
     ...named('configMap', [
-      ...[...volumes, ...projected].map((one) => one.configMap?.name),
-      ...env.map((one) => one?.configMapKeyRef?.name),
-      ...envFrom.map((one) => one.configMapRef?.name),
+      ...[...volumes, ...projected].map((source) => source.configMap?.name),
+      ...env.map((source) => source?.configMapKeyRef?.name),
+      ...envFrom.map((source) => source.configMapRef?.name),
     ]),
     ...named(
       'volume',
-      volumes.map((one) => one.persistentVolumeClaim?.claimName),
+      volumes.map((volume) => volume.persistentVolumeClaim?.claimName),
     ),
     ...named('serviceAccount', serviceAccountName === 'default' ? [] : [serviceAccountName]),
   ];
@@ -93,16 +97,19 @@ const withIssuers = (objects: Objects, ids: readonly Id[]): readonly Id[] => {
       const signers = all(objects, 'issuer').filter(({ spec }) => spec.ca?.secretName === name);
       return [
         ...named('certificate', [certificateOf(objects, name)?.metadata.name]),
-        ...signers.map((one) => idOf('issuer', one)),
+        ...signers.map((issuer) => idOf('issuer', issuer)),
       ];
     }
     if (kind === 'certificate') return named('issuer', [find(objects, kind, name)?.spec.issuerRef.name]);
     const ca = kind === 'issuer' ? find(objects, kind, name)?.spec.ca?.secretName : undefined;
     const release = releaseOf(find(objects, kind, name));
     const issued = all(objects, 'certificate').filter(
-      (one) => one.spec.issuerRef.name === name && release !== undefined && releaseOf(one) === release,
+      (certificate) =>
+        certificate.spec.issuerRef.name === name && release !== undefined && releaseOf(certificate) === release,
     );
-    return ca === undefined ? [] : [...named('secret', [ca]), ...issued.map((one) => idOf('certificate', one))];
+    return ca === undefined
+      ? []
+      : [...named('secret', [ca]), ...issued.map((certificate) => idOf('certificate', certificate))];
   });
   const next = distinct([...ids, ...more]);
   return next.length === ids.length ? ids : withIssuers(objects, next);
@@ -110,7 +117,7 @@ const withIssuers = (objects: Objects, ids: readonly Id[]): readonly Id[] => {
 
 const keepAnnotations = ({ metadata }: Stored<KubeObject>): Json => {
   const options =
-    metadata.annotations?.[ARGO_OPTIONS]?.split(',').filter((one) => !/^\s*(Prune|Delete)=/.test(one)) ?? [];
+    metadata.annotations?.[ARGO_OPTIONS]?.split(',').filter((option) => !/^\s*(Prune|Delete)=/.test(option)) ?? [];
   return {
     ...HELM_KEEP,
     [ARGO_OPTIONS]: [...options, 'Prune=false', 'Delete=false'].join(),
@@ -130,8 +137,8 @@ export const planKeeping = (
 ): Pick<Plan, 'kept' | 'owned' | 'helmReleases'> => {
   const owned = ALL_KINDS.flatMap((kind) =>
     all(objects, kind)
-      .filter((one) => isOwnedBy(one, aenix))
-      .map((one) => ({ ...idOf(kind, one), owners: one.metadata.ownerReferences ?? [] })),
+      .filter((object) => isOwnedBy(object, aenix))
+      .map((object) => ({ ...idOf(kind, object), owners: object.metadata.ownerReferences ?? [] })),
   );
   const stays = (id: Id): boolean => !retired.map(title).includes(title(id));
   const ids = withIssuers(objects, distinct([...needed, ...owned]).filter(stays));
@@ -157,7 +164,7 @@ export const planKeeping = (
     const stored = newestRevision(releaseRevisions(objects, release));
     const isStored = stored !== undefined;
     const jobs = (['pre-delete', 'post-delete'] as const).flatMap(
-      (one) => hookJobs(stored?.data?.release ?? '', one) ?? [],
+      (hook) => hookJobs(stored?.data?.release ?? '', hook) ?? [],
     );
     if (jobs.length > 0)
       warn(

@@ -140,5 +140,8 @@ export const planNetworkPolicies = (
     covering.length === 0
       ? []
       : [policy('old-pods', { podSelector: old, ...rules }), policy('new-pods', { podSelector: fresh, ...rules })];
-  return { manifests: [...copies, ...ofClients, ...openings], used: covering.map((one) => idOf('networkPolicy', one)) };
+  return {
+    manifests: [...copies, ...ofClients, ...openings],
+    used: covering.map((policy) => idOf('networkPolicy', policy)),
+  };
 };

@@ -25,7 +25,7 @@ export const planCozystack = (p: Planning, found: Found, overrides: Json): Omit<
     );
   const members = foreignMembers(objects, target);
   const owned = <K extends Kind>(kind: K): Live<K>[] =>
-    all(objects, kind).filter((one) => members.some((member) => isOwnedBy(one, member)));
+    all(objects, kind).filter((object) => members.some((member) => isOwnedBy(object, member)));
   // Members that its own migration tool adopted from etcd.aenix.io keep that operator's default.
   const hasAutoTLS = owned('pod')
     .flatMap(({ spec }) => readProcess(objects, spec) ?? [])
@@ -58,13 +58,13 @@ export const planCozystack = (p: Planning, found: Found, overrides: Json): Omit<
     retired: [],
     schedules: [],
     detached: [
-      ...owned('service').map((one) => edit('service', one, { metadata: withoutOwners(one, members) })),
+      ...owned('service').map((service) => edit('service', service, { metadata: withoutOwners(service, members) })),
       // With the label, the operator would take these volumes for data that it must not abandon.
-      ...owned('volume').map((one) =>
-        edit('volume', one, { metadata: { ...withoutOwners(one, members), labels: { [LABELS.cluster]: null } } }),
+      ...owned('volume').map((volume) =>
+        edit('volume', volume, { metadata: { ...withoutOwners(volume, members), labels: { [LABELS.cluster]: null } } }),
       ),
     ],
-    leftovers: members.map((one) => ({ ...idOf('member', one), uid: one.metadata.uid })),
+    leftovers: members.map((member) => ({ ...idOf('member', member), uid: member.metadata.uid })),
     volumes: owned('volume').map(({ metadata }) => metadata.name),
   };
 };

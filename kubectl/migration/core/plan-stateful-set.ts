@@ -40,7 +40,7 @@ const checkScripts = (p: Planning, { source, name }: Found, { pod, container }: 
       `A script in StatefulSet ${name} adds or removes members, which can cost the quorum. First change it to start etcd directly.`,
     );
   }
-  const others = pod.containers.filter((one) => one !== container).map((one) => one.name);
+  const others = pod.containers.filter((other) => other !== container).map((other) => other.name);
   if (others.length === 0 || source === 'aenix') return;
   p.refuseUnlessNamed(`The other containers (${others.join(', ')}) stop for good when the old members are replaced.`);
 };
@@ -80,7 +80,7 @@ const checkOwnership = (
   if (status?.currentRevision !== status?.updateRevision && status?.updatedReplicas !== spec?.replicas)
     refuse('Not all Pods match the template of the StatefulSet. Complete its rollout first.');
   const rival = all(objects, 'cluster').find(
-    (one) => one.spec.takeover !== undefined && one.spec.takeover.service === spec?.serviceName,
+    (cluster) => cluster.spec.takeover !== undefined && cluster.spec.takeover.service === spec?.serviceName,
   );
   if (rival !== undefined)
     refuse(
@@ -94,7 +94,7 @@ const checkNames = ({ objects, target, refuse }: Planning, retired: readonly Id[
     { kind: 'service', name: clientServiceName(target) },
     { kind: 'budget', name: target },
   ];
-  for (const id of composed.filter((one) => !retired.map(title).includes(title(one))))
+  for (const id of composed.filter((candidate) => !retired.map(title).includes(title(candidate))))
     if (find(objects, id.kind, id.name)) refuse(`${title(id)} already exists. Choose another --name.`);
 };
 
@@ -136,7 +136,7 @@ const convertSchedules = (
   return {
     inline: first === undefined ? {} : { backup: applyMergePatch(first.spec, { clusterRef: null }) },
     schedules: manifests
-      .filter((one) => one !== first)
+      .filter((manifest) => manifest !== first)
       .map(({ metadata: { name }, spec }) => ({
         kind: 'schedule',
         // spec.backup has a schedule with the cluster's name.
@@ -188,30 +188,30 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
         : undefined,
   );
 
-  const budgets = all(objects, 'budget').filter((one) => selected(pods, one.spec?.selector).length > 0);
-  for (const { metadata } of budgets.filter((one) => selectsOthers(p, pods, one.spec?.selector)))
+  const budgets = all(objects, 'budget').filter((budget) => selected(pods, budget.spec?.selector).length > 0);
+  for (const { metadata } of budgets.filter((budget) => selectsOthers(p, pods, budget.spec?.selector)))
     p.refuse(
       `PodDisruptionBudget ${metadata.name} also covers other Pods, and a Pod with two budgets cannot be evicted. Exclude the etcd Pods from it first.`,
     );
   const replaced = serviceToReplace(p, aenix, service);
-  const services = planServices(p, etcd, pods, service).filter((one) => one.name !== replaced?.metadata.name);
+  const services = planServices(p, etcd, pods, service).filter((edit) => edit.name !== replaced?.metadata.name);
   const retired = [
     ...(replaced === undefined ? [] : [retireService(replaced)]),
-    ...budgets.map((one) => retire('budget', one)),
+    ...budgets.map((budget) => retire('budget', budget)),
     ...(aenix === undefined ? [] : [retire('aenixCluster', aenix)]),
-    ...oldSchedules.map((one) => retire('aenixSchedule', one)),
+    ...oldSchedules.map((schedule) => retire('aenixSchedule', schedule)),
   ];
   checkNames(p, retired);
   const policies = planNetworkPolicies(p, etcd, pods, selector);
   const needed: Id[] = [
     idOf('statefulSet', set),
     { kind: 'service', name: service },
-    ...servicesOf(p, pods).map((one) => idOf('service', one)),
+    ...servicesOf(p, pods).map((service) => idOf('service', service)),
     ...policies.used,
-    ...volumes.map((one) => idOf('volume', one)),
+    ...volumes.map((volume) => idOf('volume', volume)),
     ...[spec.backup, ...schedules.map(({ body }) => body.spec)].flatMap(backupDependencies),
     ...podDependencies(etcd.pod),
-    ...security.secrets.map((one): Id => ({ kind: 'secret', name: one.name })),
+    ...security.secrets.map((secret): Id => ({ kind: 'secret', name: secret.name })),
   ];
   return {
     ...found,

@@ -81,14 +81,14 @@ export const planPreparation = (
 ): readonly Script[] => {
   const { container, flags } = etcd;
   const { command = [], env = [] } = container;
-  const hasPassword = 'root-password' in flags || env.some((one) => one.name === 'ETCD_ROOT_PASSWORD');
+  const hasPassword = 'root-password' in flags || env.some((variable) => variable.name === 'ETCD_ROOT_PASSWORD');
   if (hasPassword && startsEtcd(command) && !unsetsPassword(command))
     p.refuse(`etcd writes ETCD_ROOT_PASSWORD to its log, so change that password. ${PREPARATION}.`);
   const isAlone = set.spec?.replicas === 1 && flags['initial-cluster']?.includes(',') !== true;
   if (isAlone && !SWITCHES.preStop.isOn(container)) return [];
-  const scripts = SCRIPTS.filter((one) => SWITCHES[one].isOn(container));
+  const scripts = SCRIPTS.filter((script) => SWITCHES[script].isOn(container));
   if (scripts.length === 0) return [];
-  const values = scripts.map((one) => SWITCHES[one].value);
+  const values = scripts.map((script) => SWITCHES[script].value);
   const why = obstacle(set, etcd, hasVolumes);
   if (why === undefined)
     p.warn(`Before any further upgrade or GitOps sync of the release, set ${values.join(' and ')}.`);
@@ -102,7 +102,7 @@ export const planPreparation = (
 const editContainer = (set: Live<'statefulSet'>, change: (etcd: Container) => Container, says: string): Step => {
   const pod = set.spec?.template.spec;
   const etcd = etcdContainer(pod);
-  const containers = pod?.containers.map((one) => (one === etcd ? change(one) : one));
+  const containers = pod?.containers.map((container) => (container === etcd ? change(container) : container));
   const patch = { spec: { template: { spec: { containers } } } };
   return { do: 'Patch', kind: 'statefulSet', name: set.metadata.name, patch, says };
 };
@@ -135,7 +135,9 @@ export const nextPreparationStep = ({ objects, migration: { plan } }: Observed):
 export const undoPreparation = ({ objects, migration: { plan } }: Observed): Step | undefined => {
   const set = find(objects, 'statefulSet', plan.name);
   const etcd = etcdContainer(set?.spec?.template.spec);
-  const off = (plan.scripts ?? []).map((one) => SWITCHES[one]).filter(({ isOn }) => etcd !== undefined && !isOn(etcd));
+  const off = (plan.scripts ?? [])
+    .map((script) => SWITCHES[script])
+    .filter(({ isOn }) => etcd !== undefined && !isOn(etcd));
   return set === undefined || off.length === 0
     ? undefined
     : editContainer(

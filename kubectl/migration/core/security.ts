@@ -58,7 +58,7 @@ export const planSecurity = (p: Planning, etcd: EtcdProcess, aenix: Live<'aenixC
     : flags['peer-cert-file'] || peerSecret
       ? successorOf(p, 'peer', secretOf(p.objects, etcd, 'peer-cert-file'))
       : undefined;
-  for (const flag of Object.keys(flags).filter((one) => /crl-file$|-allowed-/.test(one)))
+  for (const flag of Object.keys(flags).filter((flagName) => /crl-file$|-allowed-/.test(flagName)))
     p.refuseUnlessNamed(`New members accept certificates that --${flag} rejects today.`);
   const password = rootPassword(p, etcd);
   const hasAuth = password !== undefined || enableAuth || rootWithoutPassword;
@@ -84,6 +84,6 @@ export const planSecurity = (p: Planning, etcd: EtcdProcess, aenix: Live<'aenixC
       }),
       ...(usesPeerAutoTLS(etcd) && { takeover: { peerAutoTLS: true } }),
     },
-    secrets: [...(client?.secrets ?? []), password, peer].filter((one) => one !== undefined),
+    secrets: [...(client?.secrets ?? []), password, peer].filter((secret) => secret !== undefined),
   };
 };

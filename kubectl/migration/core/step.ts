@@ -46,7 +46,7 @@ export const record = ({ migration }: Observed, change: Partial<Migration>): Wri
 });
 
 export const first = <T>(items: readonly T[], step: (item: T) => Step | undefined): Step | undefined =>
-  items.map(step).find((one) => one !== undefined);
+  items.map(step).find((result) => result !== undefined);
 
 export const patch = ({ objects }: Observed, { kind, name }: Id, change: Json, verb: string): Step | undefined => {
   const object = find(objects, kind, name);
@@ -108,7 +108,7 @@ export const condition = (
   of: { readonly conditions?: readonly Condition[] } | undefined,
   type: string,
   status: string = 'True',
-): Condition | undefined => of?.conditions?.find((one) => one.type === type && one.status === status);
+): Condition | undefined => of?.conditions?.find((candidate) => candidate.type === type && candidate.status === status);
 
 /** Whether an old member has been removed, after which the old members alone may have no quorum. */
 export const isIrreversible = (o: Observed): boolean => {

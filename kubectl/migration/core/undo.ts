@@ -117,14 +117,16 @@ const restoreOldObjects = (o: Observed): Step | undefined => {
   const uid = find(o.objects, 'aenixCluster', name)?.metadata.uid;
   return (
     undoPreparation(o) ??
-    first([...kept, ...o.releases], (one) => patch(o, one, one.undo, 'Restoring')) ??
-    first(retired, (one) => recreate(o, one)) ??
-    first(owned, (one) =>
+    first([...kept, ...o.releases], (edit) => patch(o, edit, edit.undo, 'Restoring')) ??
+    first(retired, (manifest) => recreate(o, manifest)) ??
+    first(owned, (object) =>
       patch(
         o,
-        one,
+        object,
         {
-          metadata: { ownerReferences: one.owners.map((owner) => (owner.uid === before ? { ...owner, uid } : owner)) },
+          metadata: {
+            ownerReferences: object.owners.map((owner) => (owner.uid === before ? { ...owner, uid } : owner)),
+          },
         },
         'Restoring the owner of',
       ),
@@ -152,7 +154,7 @@ export const nextUndoStep = (o: Observed): Step => {
     );
   if (phase !== 'Undoing' && phase !== 'Refusing') return record(o, { phase: 'Undoing' });
   const hasPassedChecks = clusterID !== undefined;
-  const created = [...plan.prerequisites, ...plan.schedules].filter((one) => isCreated(o, one)).toReversed();
+  const created = [...plan.prerequisites, ...plan.schedules].filter((manifest) => isCreated(o, manifest)).toReversed();
   const issued = issuedSecrets(plan.prerequisites).filter(
     ({ name }) => find(o.objects, 'secret', name)?.metadata.annotations?.['cert-manager.io/certificate-name'] === name,
   );
@@ -161,12 +163,12 @@ export const nextUndoStep = (o: Observed): Step => {
   );
   return (
     stopRemovals(o) ??
-    first(hasPassedChecks ? switched : [], (one) => patch(o, one, one.undo, 'Restoring the selector of')) ??
+    first(hasPassedChecks ? switched : [], (service) => patch(o, service, service.undo, 'Restoring the selector of')) ??
     patchTakeover(o, { clusterID: null, keepOldMembers: null }, 'Withdrawing the confirmation from') ??
     awaitRollback(o) ??
     (hasPassedChecks ? restoreService(o) : undefined) ??
     releaseCluster(o) ??
-    first([...created, ...issued], (one) => remove(o, one)) ??
+    first([...created, ...issued], (object) => remove(o, object)) ??
     (hasPassedChecks ? restoreOldObjects(o) : undefined) ?? {
       ...(refusal === undefined
         ? finish('Undone', 'The cluster runs as it did before the migration.')

@@ -179,13 +179,13 @@ const timelineSection = ({ timeline }: ClusterPage): Renderable => {
   );
 };
 
-const snapshotRow = (one: SnapshotInfo, now: number): Renderable[] => [
-  html`<strong>${one.name}</strong>`,
-  statusLabel(isUsable(one) ? 'good' : one.phase === 'Failed' ? 'bad' : 'warn', PHASE_LABELS[one.phase]),
-  ago(now, one.takenAt) ?? NO_VALUE,
-  one.sizeBytes === undefined ? NO_VALUE : formatBytes(one.sizeBytes),
-  one.revision ?? NO_VALUE,
-  formatProof(one, now),
+const snapshotRow = (snapshot: SnapshotInfo, now: number): Renderable[] => [
+  html`<strong>${snapshot.name}</strong>`,
+  statusLabel(isUsable(snapshot) ? 'good' : snapshot.phase === 'Failed' ? 'bad' : 'warn', PHASE_LABELS[snapshot.phase]),
+  ago(now, snapshot.takenAt) ?? NO_VALUE,
+  snapshot.sizeBytes === undefined ? NO_VALUE : formatBytes(snapshot.sizeBytes),
+  snapshot.revision ?? NO_VALUE,
+  formatProof(snapshot, now),
 ];
 
 const VISIBLE_SNAPSHOTS = 5;
@@ -200,7 +200,7 @@ const backupsSection = ({ snapshots, backupActions, status: { backup } }: Cluste
     { title: 'Revision', isNumber: true },
     { title: 'Restore test' },
   ];
-  const rows = snapshots.items.map((one) => snapshotRow(one, now));
+  const rows = snapshots.items.map((snapshot) => snapshotRow(snapshot, now));
   const older = rows.slice(VISIBLE_SNAPSHOTS);
   return section(
     'Backups',
@@ -229,16 +229,18 @@ const certificatesSection = ({ certificates }: ClusterPage, now: number): Render
             { title: 'Renewal' },
             { title: 'Purpose' },
           ],
-          items.map((one) => [
-            html`<strong>${one.secret}</strong>`,
-            one.endsAt === undefined
+          items.map((certificate) => [
+            html`<strong>${certificate.secret}</strong>`,
+            certificate.endsAt === undefined
               ? NO_VALUE
-              : Date.parse(one.endsAt) <= now
-                ? statusLabel('bad', formatRelative(now, one.endsAt))
-                : formatRelative(now, one.endsAt),
-            one.renewedBy,
-            one.renewedAt === undefined ? NO_VALUE : formatRelative(now, one.renewedAt),
-            one.problem === undefined ? one.purpose : statusLabel('bad', formatCause(one.problem, now)),
+              : Date.parse(certificate.endsAt) <= now
+                ? statusLabel('bad', formatRelative(now, certificate.endsAt))
+                : formatRelative(now, certificate.endsAt),
+            certificate.renewedBy,
+            certificate.renewedAt === undefined ? NO_VALUE : formatRelative(now, certificate.renewedAt),
+            certificate.problem === undefined
+              ? certificate.purpose
+              : statusLabel('bad', formatCause(certificate.problem, now)),
           ]),
         ),
     firstEndsAt === undefined

@@ -83,7 +83,8 @@ export const command = (text: string): TemplateResult => html`
 export const commands = (actions: readonly Action[]): TemplateResult => html`
   <ul class="actions">
     ${[...Map.groupBy(actions, ({ purpose }) => purpose)].map(
-      ([purpose, group]) => html`<li><p>${capitalize(purpose)}</p>${group.map((one) => command(one.command))}</li>`,
+      ([purpose, group]) =>
+        html`<li><p>${capitalize(purpose)}</p>${group.map((action) => command(action.command))}</li>`,
     )}
   </ul>
 `;
