@@ -49,11 +49,14 @@ spec:
                 Services are named after it; use at most 55 characters
             # Transition rules are at the root because only root rules can read the status. Until the status has a cluster
             # ID there is no data to lose, so every field can still be corrected. A takeover with peerAutoTLS adds
-            # spec.tls.peer only for the new members, so it can be removed again while there are none.
+            # spec.tls.peer only for the new members, so it can be removed again while there are none. So can the parts
+            # in status.pendingTLS, which no member uses. If that status is out of date, the function keeps the TLS.
+            # The list is read with has(), because its size is unknown after orValue(), which exceeds the CEL cost budget.
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(oldSelf.spec.tls) || has(self.spec.tls) ||
-                (!has(oldSelf.spec.tls.client) && (!has(oldSelf.spec.tls.peer) ||
+                ((!has(oldSelf.spec.tls.client) || has(self.status.pendingTLS) && 'Client' in self.status.pendingTLS) &&
+                (!has(oldSelf.spec.tls.peer) || has(self.status.pendingTLS) && 'Peer' in self.status.pendingTLS ||
                 has(oldSelf.spec.takeover) && has(oldSelf.spec.takeover.peerAutoTLS) &&
                 (!has(self.status.voters) || self.status.voters == 0)))
               fieldPath: .spec.tls
@@ -63,7 +66,8 @@ spec:
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.client) || has(self.spec.tls.client) ||
-                self.spec.tls.?managed.orValue(false)
+                self.spec.tls.?managed.orValue(false) ||
+                has(self.status.pendingTLS) && 'Client' in self.status.pendingTLS
               fieldPath: .spec.tls.client
               message: >-
                 spec.tls.client cannot be removed after bootstrap, because clients that require TLS could no longer
@@ -72,6 +76,7 @@ spec:
                 !has(self.status) || !has(self.status.clusterID) ||
                 !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.peer) || has(self.spec.tls.peer) ||
                 self.spec.tls.?managed.orValue(false) ||
+                has(self.status.pendingTLS) && 'Peer' in self.status.pendingTLS ||
                 has(oldSelf.spec.takeover) && has(oldSelf.spec.takeover.peerAutoTLS) &&
                 (!has(self.status.voters) || self.status.voters == 0)
               fieldPath: .spec.tls.peer
@@ -81,8 +86,11 @@ spec:
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) || !oldSelf.spec.?tls.?managed.orValue(false) ||
                 (self.spec.?tls.?managed.orValue(false) ||
-                self.spec.?tls.?client.hasValue() && self.spec.?tls.?peer.hasValue()) &&
-                (has(oldSelf.spec.tls.client) || !has(self.spec.tls.client) ||
+                (self.spec.?tls.?client.hasValue() ||
+                has(self.status.pendingTLS) && 'Client' in self.status.pendingTLS) &&
+                (self.spec.?tls.?peer.hasValue() || has(self.status.pendingTLS) && 'Peer' in self.status.pendingTLS)) &&
+                (has(oldSelf.spec.tls.client) || !self.spec.?tls.?client.hasValue() ||
+                has(self.status.pendingTLS) && 'Mutual' in self.status.pendingTLS ||
                 has(self.spec.tls.client.operatorClientSecretRef) ||
                 self.spec.tls.client.?certManager.?operatorClientIssuerRef.hasValue())
               fieldPath: .spec.tls
@@ -103,7 +111,7 @@ spec:
                 oldSelf.spec.?tls.?client.?certManager.?operatorClientIssuerRef.hasValue()) ||
                 self.spec.?tls.?client.?operatorClientSecretRef.hasValue() ||
                 self.spec.?tls.?client.?certManager.?operatorClientIssuerRef.hasValue() ||
-                !self.spec.?tls.?client.hasValue()
+                !self.spec.?tls.?client.hasValue() || has(self.status.pendingTLS) && 'Mutual' in self.status.pendingTLS
               fieldPath: .spec.tls.client
               message: >-
                 spec.tls.client would disable mutual TLS, so members would accept clients without a certificate; set
@@ -2535,7 +2543,8 @@ spec:
                   type: object
                   description: >-
                     TLS for client and peer connections, configured separately. You can enable TLS and change its
-                    Secrets and issuers on a running cluster, but cannot disable it after bootstrap.
+                    Secrets and issuers on a running cluster, but cannot disable it once members use it; see
+                    status.pendingTLS.
                   properties:
                     managed:
                       type: boolean
@@ -3432,6 +3441,14 @@ spec:
                   type: string
                   description: >-
                     Phase of the CA rotation in progress, if any: TrustingBoth, Announcing, Delivering or DroppingOld.
+                pendingTLS:
+                  type: array
+                  # Bounds the cost of the transition rules.
+                  maxItems: 3
+                  description: >-
+                    The parts of spec.tls that no member uses or is about to use, and that you can therefore still
+                    remove: Client, Mutual (the requirement of a client certificate) or Peer.
+                  items: {type: string}
                 certificatesExpireAt:
                   type: string
                   description: Earliest expiry time of the certificates in use.

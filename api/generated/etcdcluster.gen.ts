@@ -1819,7 +1819,7 @@ export interface EtcdClusterTlsPeer {
   certManager?: EtcdClusterTlsPeerCertManager;
 }
 /**
- * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it after bootstrap.
+ * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it once members use it; see status.pendingTLS.
  */
 export interface EtcdClusterTls {
   /**
@@ -2343,7 +2343,7 @@ export interface EtcdClusterSpec {
    */
   externalService?: EtcdClusterExternalService;
   /**
-   * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it after bootstrap.
+   * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it once members use it; see status.pendingTLS.
    */
   tls?: EtcdClusterTls;
   /**
@@ -2735,6 +2735,10 @@ export interface EtcdClusterStatus {
    * Phase of the CA rotation in progress, if any: TrustingBoth, Announcing, Delivering or DroppingOld.
    */
   caChange?: string;
+  /**
+   * The parts of spec.tls that no member uses or is about to use, and that you can therefore still remove: Client, Mutual (the requirement of a client certificate) or Peer.
+   */
+  pendingTLS?: string[];
   /**
    * Earliest expiry time of the certificates in use.
    */

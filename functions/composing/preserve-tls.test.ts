@@ -192,3 +192,65 @@ describe('TLS in a running cluster', () => {
     });
   }
 });
+
+describe('TLS that has not taken effect', () => {
+  const withPending = (objects: Observed, pendingTLS: readonly string[] | undefined, more = {}): Observed => {
+    const { quorum, ...others } = running(objects);
+    const status = { ...(quorum as { status: object }).status, ...omitUndefined({ pendingTLS }), ...more };
+    return { ...others, quorum: { ...quorum, status } };
+  };
+  const tlsOf = (objects: Observed): unknown[] =>
+    ['quorum', 'member-0'].map((key) => asRecord(asRecord(objects[key]).spec).tls);
+  const own = { client: CLIENT['from a Secret'] };
+  const issued = { client: CLIENT['issued, mutual, with every setting'] };
+  const peer = { peer: PEER.issued };
+
+  for (const [what, before, mistake, pending] of [
+    ['client TLS', undefined, own, ['Client']],
+    ['peer TLS', own, { ...own, ...peer }, ['Peer']],
+    ['mutual TLS from another source', own, issued, ['Mutual']],
+    ['managed TLS', undefined, { managed: true }, ['Client', 'Mutual', 'Peer']],
+    ['managed TLS in place of a Secret', own, { managed: true }, ['Mutual', 'Peer']],
+  ] as const) {
+    test(`${what} can be reverted, and stays so while the objects are updated one after another`, () => {
+      const spec = omitUndefined({ tls: before });
+      const [original, mistaken] = [rendered(spec, {}), rendered({ tls: mistake }, {})];
+      for (const observed of [
+        withPending(mistaken, pending),
+        withPending({ ...original, quorum: mistaken.quorum ?? {} }, pending),
+        withPending({ ...mistaken, quorum: original.quorum ?? {} }, pending),
+        withPending({ ...mistaken, quorum: original.quorum ?? {} }, undefined),
+      ]) {
+        const reverted = rendered(spec, { observed, clusterID: ID });
+        assert.deepEqual(tlsOf(reverted), tlsOf(original));
+        assert.equal(reverted.certificates, undefined);
+        assert.equal(acceptedCondition(spec, { observed, clusterID: ID })?.status, 'True');
+      }
+    });
+  }
+
+  test('does not allow the removal of the parts that members use', () => {
+    const composed = rendered({ tls: { ...issued, ...peer } }, {});
+    const observed = withPending(composed, ['Peer']);
+    assert.deepEqual(tlsOf(rendered({}, { observed, clusterID: ID })), tlsOf(rendered({ tls: issued }, {})));
+    assert.match(acceptedCondition({}, { observed, clusterID: ID })?.message ?? '', /^spec\.tls\.client cannot/);
+    assert.equal(acceptedCondition({ tls: own }, { observed, clusterID: ID })?.reason, 'TlsRemovalRefused');
+    const onlyMutual = { observed: withPending(composed, ['Mutual']), clusterID: ID };
+    assert.match(acceptedCondition({}, onlyMutual)?.message ?? '', /^spec\.tls\.client and spec\.tls\.peer cannot/);
+  });
+
+  test("is in the EtcdCluster's status only while its own EtcdQuorum reports it", () => {
+    const composed = rendered({ tls: own }, {});
+    const projected = (observed: Observed): unknown => {
+      const request = buildRequest('Status', { tls: own }, { observed });
+      const { resource } = observedCluster({ tls: own }, { clusterID: ID, pendingTLS: ['Client'] });
+      const composite = { resource: { ...resource, metadata: { name: 'demo', namespace: 'team-a', uid: 'u' } } };
+      const { desired } = composeStatus({ ...request, observed: { ...request.observed, composite } });
+      return asRecord(asRecord(desired?.composite?.resource).status).pendingTLS;
+    };
+    assert.deepEqual(projected(withPending(composed, ['Client'])), ['Client']);
+    assert.equal(projected(withPending(composed, undefined)), undefined);
+    assert.equal(projected(withPending(composed, ['Client'], { clusterUID: 'of-an-earlier-cluster' })), undefined);
+    assert.equal(projected(composed), undefined);
+  });
+});

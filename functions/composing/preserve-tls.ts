@@ -1,6 +1,7 @@
 /**
  * Preserves TLS in a running cluster when the spec drops it, and mutual TLS when the spec omits it while changing the
  * certificate source. The API server rejects such edits, but it sees no edit when the policy that added TLS is removed.
+ * TLS that has not taken effect is not preserved, so that a mistake in it can be reverted.
  */
 
 import type {
@@ -13,7 +14,7 @@ import type { EtcdQuorumTlsClient, EtcdQuorumTlsPeer } from '../../api/generated
 import { type CertificatePurpose, certificateName } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord, type Cluster, RenderError } from './cluster.ts';
-import { CERTIFICATES_KEY, isNonEmptyString, observedQuorum } from './cluster-state.ts';
+import { CERTIFICATES_KEY, isNonEmptyString, isTlsPending, observedQuorum } from './cluster-state.ts';
 import type { RunFunctionRequest } from './protocol.ts';
 import { activeMembers } from './slots.ts';
 import { resolveTls } from './transport-security.ts';
@@ -35,10 +36,14 @@ export const preserveTls = (request: RunFunctionRequest, cluster: Cluster): Pres
         'others. Add the field back to the EtcdCluster or to the policy that provided it',
     );
   }
-  const dropsMutual = losesMutualTls(asRecord(existing.client), resolveTls(cluster)?.client);
-  const client =
-    desired.client === undefined || dropsMutual ? recordedClient(request, cluster, existing.client) : undefined;
-  const peer = desired.peer === undefined ? recordedPeer(request, cluster, existing.peer) : undefined;
+  // The settings and their pending parts both come from the EtcdQuorum. During a revert they are therefore consistent,
+  // in whichever order the EtcdMembers and the EtcdCluster's status are updated.
+  const usedClient = isTlsPending(request, 'Client') ? undefined : existing.client;
+  const usedPeer = isTlsPending(request, 'Peer') ? undefined : existing.peer;
+  const dropsMutual =
+    !isTlsPending(request, 'Mutual') && losesMutualTls(asRecord(usedClient), resolveTls(cluster)?.client);
+  const client = desired.client === undefined || dropsMutual ? recordedClient(request, cluster, usedClient) : undefined;
+  const peer = desired.peer === undefined ? recordedPeer(request, cluster, usedPeer) : undefined;
   if (client === undefined && peer === undefined) return undefined;
   // The preserved certificates may come from the cluster's own CAs.
   const tls = {

@@ -321,6 +321,7 @@ const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus
     ...(status.caChange === undefined ? {} : { caChange: status.caChange.phase }),
     ...omitUndefined({
       certificatesExpireAt: status.certificatesExpireAt,
+      pendingTLS: isOwn ? status.pendingTLS : undefined,
       smallestVolumeSize: isOwn ? status.smallestVolumeSize : undefined,
       growth: isOwn ? status.growth : undefined,
       authEnabled: status.authEnabled,

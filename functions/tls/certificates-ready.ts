@@ -21,13 +21,23 @@ export const notInstalled: Condition = {
     'Waiting for cert-manager to be installed.',
 };
 
-/** Undefined if the spec has no TLS. */
+const NOT_NEEDED: Condition = {
+  type: CERTIFICATES_VALID,
+  status: 'True',
+  reason: 'CertificatesValid' satisfies Reason,
+  message: 'The spec requests no TLS, so no certificate is needed.',
+};
+
+/** Undefined if the spec has never had TLS. After a revert, Crossplane would keep the last value of the condition. */
 export const certificatesValid = (
   request: RunFunctionRequest,
   cluster: Cluster,
   { usesCertManager }: { readonly usesCertManager: boolean },
 ): Condition | undefined => {
-  if (cluster.spec.tls?.client === undefined && cluster.spec.tls?.peer === undefined) return undefined;
+  if (cluster.spec.tls?.client === undefined && cluster.spec.tls?.peer === undefined) {
+    const wasReported = findCondition(request.observed?.composite?.resource, CERTIFICATES_VALID) !== undefined;
+    return wasReported ? NOT_NEEDED : undefined;
+  }
   // Checked here too, because an EtcdCertificateSet's conditions are no longer updated once cert-manager is removed.
   if (usesCertManager && isCertManagerInstalled(request) === false)
     return { ...notInstalled, type: CERTIFICATES_VALID };

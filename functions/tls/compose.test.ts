@@ -98,6 +98,11 @@ describe('certificates requested from cert-manager', () => {
     assert.equal(condition(response), 'none');
   });
 
+  test('a certificate problem is cleared when TLS is reverted, because Crossplane never removes a condition', () => {
+    const status = { conditions: [{ type: 'CertificatesValid', status: 'False', reason: 'SecretMissing' }] };
+    assert.match(condition(composed({ status })), /^True CertificatesValid The spec requests no TLS/);
+  });
+
   test('a cluster with user-provided Secrets does not need cert-manager', () => {
     const response = composed({ tls: OWN });
     assert.equal(setOf(response), undefined);
@@ -604,5 +609,23 @@ describe('the connection ConfigMap', () => {
     const environment = { tls: OWN, status: running };
     assert.equal(connection({ ...environment, observed: { quorum: quorum({}) } }).data.endpoints, HTTP);
     assert.equal(connection({ ...environment, observed: { quorum: quorum({ clientCA: CA }) } }).data.endpoints, HTTPS);
+  });
+
+  for (const [when, status, expected] of [
+    ['client TLS is pending', { pendingTLS: ['Client', 'Peer'] }, HTTP],
+    ['only some members have restarted with TLS', { servedSettings: {} }, HTTP],
+    ['all members have served with TLS', { servedSettings: { tls: { client: {} } } }, HTTPS],
+    ['only mutual and peer TLS are pending', { pendingTLS: ['Mutual', 'Peer'] }, HTTPS],
+  ] as const) {
+    test(`has the CA and ${expected} if ${when}`, () => {
+      const observed = { quorum: quorum({ clientCA: CA, ...status }) };
+      assert.deepEqual(connection({ tls: OWN, status: running, observed }).data, { endpoints: expected, 'ca.crt': CA });
+    });
+  }
+
+  test('does not switch to https because the EtcdQuorum has lost its status', () => {
+    const data = { endpoints: HTTP, 'ca.crt': CA };
+    const observed = { connection: { data }, quorum: { status: {} } };
+    assert.deepEqual(connection({ tls: OWN, status: running, observed }).data, data);
   });
 });

@@ -4,7 +4,7 @@ import { clientAddress, clusterLabels, connectionConfigMapName, TLS_FILES } from
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster } from '../composing/cluster.ts';
-import { hasFinishedBootstrap, isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts';
+import { hasFinishedBootstrap, isNonEmptyString, isTlsPending, observedQuorum } from '../composing/cluster-state.ts';
 import { externalEndpoint } from '../composing/external-access.ts';
 import type { Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { isDeleting } from '../composing/slots.ts';
@@ -30,8 +30,8 @@ export const connection = (request: RunFunctionRequest, cluster: Cluster): Resou
   // Omitting the key would not remove it, because Crossplane does not own the fields of a restored object.
   const withdrawn = isCopy && before.externalEndpoints !== undefined ? '' : undefined;
   const host = kept ?? clientAddress(cluster.name, cluster.namespace, observedQuorum(request)?.status);
-  // While TLS is being enabled, only some members serve it. The URL changes once all of them do.
-  const encrypted = wantsTls && (ca !== undefined || !hasFinishedBootstrap(observedQuorum(request), cluster));
+  const isNew = !hasFinishedBootstrap(observedQuorum(request), cluster);
+  const encrypted = wantsTls && (isNew || (ca !== undefined && !servesPlaintext(request, url)));
   return {
     resource: {
       apiVersion: 'v1',
@@ -49,4 +49,16 @@ export const connection = (request: RunFunctionRequest, cluster: Cluster): Resou
     } satisfies ConfigMap,
     ready: observed !== undefined && !isDeleting(observed) && (!wantsTls || ca !== undefined) ? 'True' : 'False',
   };
+};
+
+/**
+ * Whether some members still serve clients without TLS. The CA does not show that, because the controller reports it
+ * as soon as it has read the Secret, even if the rollout then never starts or is rolled back.
+ * @param published the current URL, whose scheme is kept while the EtcdQuorum has lost its status
+ */
+const servesPlaintext = (request: RunFunctionRequest, published: URL | null): boolean => {
+  if (isTlsPending(request, 'Client')) return true;
+  const { servedSettings, clientCA } = observedQuorum(request)?.status ?? {};
+  if (servedSettings !== undefined) return asRecord(servedSettings.tls).client === undefined;
+  return clientCA === undefined && published?.protocol === 'http:';
 };

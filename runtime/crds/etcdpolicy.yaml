@@ -575,7 +575,7 @@ spec:
                         trafficDistribution: {type: string, enum: [PreferClose, PreferSameZone, PreferSameNode], description: "Routing preference of the Service. PreferClose and PreferSameZone prefer members in the client's zone, and PreferSameNode (Kubernetes 1.34 or later) those on its node. If unset, there is no preference."}
                     tls:
                       type: object
-                      description: TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it after bootstrap.
+                      description: TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it once members use it; see status.pendingTLS.
                       properties:
                         managed: {type: boolean, description: 'Enables mutual TLS for clients and peers, from two CAs that cert-manager creates and renews for this cluster. client and peer each take precedence if they are set.'}
                         client:

@@ -10,7 +10,7 @@ import { eventually } from '../e2e/eventually.ts';
 import { startTimeout } from '../timeout.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { type Definition, definitions } from './definitions.ts';
-import { external, invalidTlsChanges, invalidTlsSpecs, tlsChanges, validTlsSpecs } from './tls-specs.ts';
+import { external, invalidTlsChanges, invalidTlsSpecs, tlsChanges, tlsReverts, validTlsSpecs } from './tls-specs.ts';
 
 const root = join(import.meta.dirname, '../..');
 const API = '/apis/etcd-operator.cozystack.io/v1alpha2/namespaces/default';
@@ -703,6 +703,20 @@ describe('an updated EtcdCluster', () => {
     it(`is accepted with ${what}`, async () => assertAccepted(await change(from, to)));
   }
 
+  for (const [what, from, to, needed] of tlsReverts) {
+    it(`is accepted with a revert of ${what} only while the status has ${needed.join(' and ')} as pending`, async () => {
+      const revert = (pendingTLS?: string[]) => changeWith({ clusterID: 'cdf818194e3a8c32', pendingTLS }, from, to);
+      const all = ['Client', 'Mutual', 'Peer'];
+      for (const pending of [needed, all]) assertAccepted(await revert(pending));
+      for (const pending of [undefined, ...needed.map((used) => all.filter((part) => part !== used))]) {
+        const { code, body } = await revert(pending);
+        assert.equal(code, 422, `pending: ${pending}`);
+        assert.doesNotMatch(body.message, /no such key/);
+      }
+      assertAccepted(await changeWith({}, from, to));
+    });
+  }
+
   it('is rejected with another load balancer class, which Kubernetes could not apply to the Service', async () => {
     const [a, b] = [external({ loadBalancerClass: 'a' }), external({ loadBalancerClass: 'b' })];
     for (const [from, to] of [
@@ -792,6 +806,7 @@ describe('status', () => {
     learners: 0,
     connection: { configMapName: 'etcd-client', secretName: 'etcd-client-tls' },
     certificatesExpireAt: '2026-03-01T00:00:00Z',
+    pendingTLS: ['Client', 'Mutual', 'Peer'],
     smallestVolumeSize: '1Gi',
     authEnabled: true,
     lastHandledReconcileAt: 'token',

@@ -412,6 +412,25 @@ export const invalidTlsChanges: [string, Spec, Spec, string, string][] = [
   ],
 ];
 
+const peer = { secretRef: { name: 'peer' } };
+
+/** A description, the specs before and after a revert, and the parts that must be in `status.pendingTLS` for it. */
+export const tlsReverts: [string, Spec, Spec, string[]][] = [
+  ['client TLS', { tls: { client: own } }, {}, ['Client']],
+  ['peer TLS', { tls: { peer } }, {}, ['Peer']],
+  ['client and peer TLS', { tls: { client: own, peer } }, {}, ['Client', 'Peer']],
+  ['client TLS beside peer TLS', { tls: { client: own, peer } }, { tls: { peer } }, ['Client']],
+  ['peer TLS beside client TLS', { tls: { client: own, peer } }, { tls: { client: own } }, ['Peer']],
+  ['mutual TLS from cert-manager', clientWith({}), { tls: { client: own } }, ['Mutual']],
+  ['mutual TLS from Secrets', { tls: { client: mutual } }, { tls: { client: issued } }, ['Mutual']],
+  ['managed TLS', managed, {}, ['Client', 'Peer']],
+  ['managed TLS by disabling it', managed, { tls: { managed: false } }, ['Client', 'Peer']],
+  ['managed TLS to peer TLS', managed, { tls: { peer } }, ['Client']],
+  ['managed TLS to mutual TLS', managed, { tls: { client: mutual } }, ['Peer']],
+  ['managed TLS to client TLS', managed, { tls: { client: own } }, ['Mutual', 'Peer']],
+  ['managed TLS for peers', { tls: { managed: true, client: own } }, { tls: { client: own } }, ['Peer']],
+];
+
 export const tlsChanges: [string, Spec, Spec][] = [
   [
     'own certificates replaced by managed TLS',

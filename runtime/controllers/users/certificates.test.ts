@@ -44,6 +44,7 @@ const setUp = (t: TestContext) => {
       userCertificates: { issuerRef: { group: 'cert-manager.io', kind: 'Issuer', name: 'ca' }, duration: '48h' },
     } as object,
     podTrust: oldCA.certificate as string | undefined,
+    pendingTLS: undefined as readonly string[] | undefined,
     isInstalled: true,
     createError: undefined as KubeError | undefined,
     /** What an admission webhook sets in the spec of every Certificate that is written. */
@@ -74,9 +75,13 @@ const setUp = (t: TestContext) => {
   const ctx = {
     kube,
     clock,
-    secrets: { get: (_: string, name: string) => ({ is: 'there', secret: own.get(name) }) },
+    secrets: {
+      get: (_: string, name: string) => (own.has(name) ? { is: 'there', secret: own.get(name) } : { is: 'absent' }),
+    },
     caches: {
-      quorums: { get: () => ({ ...quorum, spec: { tls: { client: state.client } } }) },
+      quorums: {
+        get: () => ({ ...quorum, spec: { tls: { client: state.client } }, status: { pendingTLS: state.pendingTLS } }),
+      },
       pods: { byIndex: () => [{ metadata: { annotations: { [ANNOTATIONS.clientCA]: state.podTrust } } }] },
     },
   } as never;
@@ -108,7 +113,7 @@ const setUp = (t: TestContext) => {
   };
   const names = (kind: 'certificates' | 'secrets'): string[] =>
     store.list(resources[kind], namespace).map(({ metadata }) => metadata.name);
-  return { store, clock, certManager, calls, state, delivered, useCA, syncOnce, settle, restart, names };
+  return { store, clock, certManager, calls, state, own, delivered, useCA, syncOnce, settle, restart, names };
 };
 
 const parsed = (certificate: UserCertificate | undefined): X509Certificate => {
@@ -326,4 +331,16 @@ test('without an issuer, a delivered certificate stays only while members need i
   assert.match(summary(await settle(app)), /^pending .*until they restart/);
   state.podTrust = undefined;
   assert.equal(summary(await settle(app)), 'notNeeded');
+});
+
+test('while mutual TLS is pending, a password login needs no certificate, and a certificate login waits', async (t) => {
+  const { settle, state, own } = setUp(t);
+  Object.assign(state, { pendingTLS: ['Mutual'], podTrust: undefined });
+  assert.match(summary(await settle(app)), /^pending LoginUnsupported: .*do not use mutual TLS yet/);
+  assert.equal(summary(await settle(password('a'))), 'ready', 'it is delivered before members require it');
+  // With a misspelt issuer, the operator has no client certificate either.
+  own.clear();
+  assert.equal(summary(await settle(password('a'))), 'notNeeded');
+  state.pendingTLS = undefined;
+  assert.match(summary(await settle(password('a'))), /^pending CertificateNotIssued/);
 });

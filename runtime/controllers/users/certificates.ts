@@ -108,6 +108,27 @@ const earliest = (delays: readonly (number | undefined)[]): number | undefined =
   return all.length === 0 ? undefined : Math.min(MAX_REQUEUE_MS, ...all);
 };
 
+/**
+ * Members ignore client certificates until mutual TLS takes effect. A password therefore works without one, and a
+ * certificate login does not work at all. An issued certificate is still delivered, so that clients have it in time.
+ */
+const whileMutualTlsPending = (
+  wanted: readonly WantedCertificate[],
+  { certificates, requeueAfterMs }: Synced,
+): Synced =>
+  forAll(
+    wanted,
+    ({ username, login }) => {
+      if (login === 'Certificate') {
+        const message = "spec.login is Certificate, but the cluster's members do not use mutual TLS yet";
+        return { is: 'pending', reason: 'LoginUnsupported', message };
+      }
+      const certificate = certificates.get(username);
+      return certificate?.is === 'ready' ? certificate : { is: 'notNeeded' };
+    },
+    requeueAfterMs,
+  );
+
 /** For a cluster without an issuer. A certificate from its previous configuration stays while members need it. */
 const withoutIssuer = (
   ctx: SyncContext,
@@ -161,7 +182,7 @@ export const createUserCertificates = (options: IssuanceOptions): UserCertificat
     return issuance;
   };
 
-  const sync: UserCertificates['sync'] = async (ctx, cluster, wanted, signal) => {
+  const syncCertificates: UserCertificates['sync'] = async (ctx, cluster, wanted, signal) => {
     const key = clusterKey(cluster);
     const quorum = ctx.caches.quorums.get(cluster.namespace, cluster.name);
     if (quorum === undefined || quorum.metadata.deletionTimestamp !== undefined) {
@@ -229,6 +250,12 @@ export const createUserCertificates = (options: IssuanceOptions): UserCertificat
       certificates,
       requeueAfterMs: earliest([retryMs, isCaChanging ? TRUST_RECHECK_MS : undefined, ...delays]),
     };
+  };
+
+  const sync: UserCertificates['sync'] = async (ctx, cluster, wanted, signal) => {
+    const result = await syncCertificates(ctx, cluster, wanted, signal);
+    const quorum = ctx.caches.quorums.get(cluster.namespace, cluster.name);
+    return quorum?.status?.pendingTLS?.includes('Mutual') ? whileMutualTlsPending(wanted, result) : result;
   };
 
   const holders = (key: string, { cluster, quorum }: Observed): readonly SecretHolder[] | undefined =>

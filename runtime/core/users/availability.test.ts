@@ -19,3 +19,8 @@ test('users wait until the old members of a takeover have left', () => {
   assert.match(messageFor(takeover([{ id: 'b2', name: 'old-0' }])) ?? '', /takeover has not finished/);
   assert.equal(messageFor(takeover([])), undefined);
 });
+
+test('users wait until members use client TLS, because their Secrets have an https URL', () => {
+  assert.match(messageFor({ pendingTLS: ['Client'] }) ?? '', /do not use spec\.tls\.client yet/);
+  assert.equal(messageFor({ pendingTLS: ['Mutual', 'Peer'] }), undefined);
+});

@@ -43,6 +43,8 @@ export const findUnavailability = (
   // While the old members of a takeover remain, the users in etcd may belong to the EtcdUsers of the old cluster.
   if ((status.takingOver?.oldMembers.length ?? 0) > 0)
     return unavailable(cluster, 'UserPending', 'whose takeover has not finished', true);
+  if (status.pendingTLS?.includes('Client'))
+    return unavailable(cluster, 'UserPending', 'whose members do not use spec.tls.client yet', true);
   if (status.clusterID === undefined || status.clientCA === undefined || status.authEnabled !== true)
     return unavailable(cluster, 'UserPending', 'which does not enforce authentication yet', true);
   return undefined;
