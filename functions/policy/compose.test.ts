@@ -1,7 +1,7 @@
 /** Checks that policies fail closed, by running the whole pipeline with Crossplane's repeated calls to each step. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicy, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
@@ -226,5 +226,58 @@ describe('while a patch is broken, a running cluster', () => {
     const policies = [working, brokenPatch('Service', { existing: 'Change' })];
     const result = reconcile({ claim: clusterSpec(), policies, observed: without(observed, /peer-service/) });
     assert.deepEqual(keys(result), Object.keys(observed).sort());
+  });
+});
+
+describe('a running cluster whose members are all ready', () => {
+  const conditions = (stalled: string): object[] => [
+    { type: 'Ready', status: 'True', reason: 'Settled' },
+    { type: 'Stalled', status: stalled, reason: stalled === 'True' ? 'RolloutHeld' : 'Settled' },
+  ];
+  const healthy = (stalled = 'False'): Resources =>
+    created(clusterSpec({ tls }), [], { ...RUNNING, version: '3.6.16', conditions: conditions(stalled) });
+  const unrelated = { kind: 'NetworkPolicy', metadata: { name: 'demo-members', namespace: 'shop' } };
+  const run = (change: Partial<Parameters<typeof reconcile>[0]>): PipelineResult =>
+    reconcile({ claim: clusterSpec({ tls }), policies: [], observed: healthy(), ...change });
+  const outcome = (result: PipelineResult) => [condition(result, 'Stalled'), result.desired.composite?.ready];
+  const broken = [brokenPatch('Service', { existing: 'Change' })];
+
+  test('is ready', () => assert.deepEqual(outcome(run({})), ['False Settled', 'True']));
+
+  for (const [reason, change] of Object.entries({
+    RolloutHeld: { observed: healthy('True') },
+    UpgradeRefused: { claim: clusterSpec({ tls, version: '3.4.0' }) },
+    TlsRemovalRefused: { claim: clusterSpec() },
+    PolicyRefused: {
+      claim: clusterSpec({ tls, replicas: 5 }),
+      policies: [policy('free', { limits: { replicas: [3] } })],
+      observed: {
+        ...healthy(),
+        quorum: created(clusterSpec({ tls }), [policy('free')], quorumIn(healthy()).status).quorum ?? {},
+      },
+    },
+    NameTaken: { claim: clusterSpec({ tls, networkPolicy: {} }), others: [POLICY_CRD, namespaceWith(), unrelated] },
+    PolicyBroken: { policies: broken },
+  })) {
+    test(`is not ready while it is stalled with ${reason}`, () =>
+      assert.deepEqual(outcome(run(change)), [`True ${reason}`, 'False']));
+  }
+
+  test('reports a broken patch for its current generation, so that Argo CD and Flux stop waiting', () => {
+    const observedGeneration = (stored: readonly object[]): unknown => {
+      const status = { observedGeneration: 1, conditions: stored };
+      const edited: Compose = (request) => {
+        const resource = request.observed?.composite?.resource as EtcdCluster;
+        const composite = { resource: { ...resource, metadata: { ...resource.metadata, generation: 2 } } };
+        return compose({ ...request, observed: { ...request.observed, composite } });
+      };
+      const { desired } = reconcile(
+        { claim: clusterSpec({ tls }), policies: broken, observed: healthy(), status },
+        edited,
+      );
+      return (desired.composite?.resource as EtcdCluster | undefined)?.status?.observedGeneration;
+    };
+    assert.equal(observedGeneration(run({}).conditions), 1);
+    assert.equal(observedGeneration(run({ policies: broken }).conditions), 2);
   });
 });

@@ -13,7 +13,7 @@ import { handleRenderErrors, respond } from '../composing/response.ts';
 import { existingSlots, hasMembers } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
 import { unchangedService } from '../network/external-service.ts';
-import { respondBlocked } from '../status/compose.ts';
+import { respondBlocked, respondRefused } from '../status/compose.ts';
 import type { PolicyContribution } from './effective.ts';
 import { patchHelperPods } from './helper-patches.ts';
 import { applyPolicyPatch, type PatchResult, type ProtectedFields } from './patches.ts';
@@ -31,7 +31,7 @@ export const composeOverrides: Compose = handleRenderErrors((request) => {
   if (problem === undefined) return withResources(respond(request, { conditions: [] }), results);
   const cluster = clusterAsWritten(request);
   const refusal: Refusal = { reason: 'PolicyBroken', message: problem };
-  const refused = respond(request, { conditions: [{ type: 'Accepted', status: 'False', ...refusal }] });
+  const refused = respondRefused(request, refusal);
   if (hasFinishedBootstrap(observedQuorum(request), cluster)) return withResources(refused, results);
   // A new cluster gets no objects at all, whichever kind the patch targets, since it may be needed for isolation.
   const existing = results.filter(({ key }) => request.observed?.resources?.[key] !== undefined);

@@ -71,6 +71,10 @@ const inheritsName = ({ name, spec }: Cluster, takenNames: readonly string[]): b
   spec.takeover.service !== name &&
   takenNames.every((one) => one === `Service/${peerServiceName(name)}`);
 
+/** The status of an existing cluster whose spec a later step rejects. It replaces what this step has reported. */
+export const respondRefused = (request: RunFunctionRequest, refusal: Refusal): RunFunctionResponse =>
+  respondWithStatus(request, acceptSpec(request, parseCluster(request)).etcdCluster, refusal, {});
+
 const respondWithStatus = (
   request: RunFunctionRequest,
   cluster: Cluster,
@@ -85,8 +89,10 @@ const respondWithStatus = (
     ...placementCondition(request),
   ];
   // After a spec change, the EtcdQuorum keeps its old Ready=True until the controller has observed the change.
-  const ready =
-    isConditionTrue(quorum, 'Ready') && !isDeleting(quorum) && isStatusCurrent(request, cluster) ? 'True' : 'False';
+  const isServingSpec = isConditionTrue(quorum, 'Ready') && !isDeleting(quorum) && isStatusCurrent(request, cluster);
+  // Members may all serve the last accepted spec, but `kubectl wait` must not succeed for a spec that was rejected.
+  const isStalled = reported.some(({ type, status }) => type === 'Stalled' && status === 'True');
+  const ready = isServingSpec && !isStalled ? 'True' : 'False';
   const isCurrent = areConditionsCurrent(request, reported, ready);
   const status = {
     ...projected,

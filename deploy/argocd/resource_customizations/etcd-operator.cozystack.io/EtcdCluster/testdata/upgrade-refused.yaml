@@ -44,8 +44,8 @@ status:
       reason: ReconcileSuccess
       lastTransitionTime: 2030-01-01T00:00:00.000Z
     - type: Ready
-      status: "True"
-      reason: Available
+      status: "False"
+      reason: Creating
       lastTransitionTime: 2030-01-01T00:00:00.000Z
   observedGeneration: 3
   clusterID: 31c27607f628594f
