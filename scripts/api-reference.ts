@@ -176,7 +176,7 @@ const kindPage = (kind: Kind): string => {
 
 /** The rows for the store in one field of a kind's spec, keyed by their paths within the store. */
 const storeRows = (all: Kind[], kindName: string, name: string): Map<string, string[]> => {
-  const kind = all.find((one) => one.kind === kindName);
+  const kind = all.find((candidate) => candidate.kind === kindName);
   const store = kind?.schema.properties?.spec?.properties?.[name];
   if (!kind || !store) throw new Error(`${kindName} has no spec.${name}`);
   const shown = listFields(store).filter(({ path }) => !path.startsWith(OWN_FIELD));

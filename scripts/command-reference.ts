@@ -17,15 +17,15 @@ const flagRows = (parser: Parser): Row[] =>
   parser.options.map((option) => [code(option.flags), parser.createHelp().optionDescription(option)]);
 
 const section = ({ name, summary, argument, second, rest, options = [], helpFooter: more }: Command): string[] => {
-  const positionals = [argument, second, rest].filter((one) => one !== undefined);
+  const positionals = [argument, second, rest].filter((positional) => positional !== undefined);
   const rows = [
-    ...positionals.map((one): Row => [code(one.name), one.description]),
+    ...positionals.map((positional): Row => [code(positional.name), positional.description]),
     ...options.map(({ flags, description: what }): Row => [code(flags), what]),
   ];
   return [
     `## ${name}`,
     `${summary}.`,
-    block(['Usage: kubectl etcd', name, '[options]', ...positionals.map((one) => one.name)].join(' ')),
+    block(['Usage: kubectl etcd', name, '[options]', ...positionals.map((positional) => positional.name)].join(' ')),
     ...(rows.length === 0 ? [] : [table('Argument or flag', rows)]),
     ...(more === undefined ? [] : [block(more)]),
   ];

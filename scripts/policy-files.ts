@@ -38,59 +38,83 @@ const EVALUATED_KINDS: readonly unknown[] = LIMITED_KINDS.filter((kind) => kind 
 const isOurs = ({ apiVersion, kind }: LoadedObject['value'], check: Validator): boolean =>
   apiVersion ? String(apiVersion).split('/')[0]?.toLowerCase() === GROUP : check.hasKind(kind);
 
+/** The {@link Files} that have been read so far. */
+type Collected = {
+  readonly manifests: Manifest[];
+  readonly policies: Map<string, EtcdPolicy>;
+  readonly unknown: Manifest[];
+  readonly namespaces: Map<string, Record<string, string>>;
+  readonly unreadable: string[];
+  readonly policyErrors: string[];
+};
+
 /** Reads a file, stdin, or all YAML and JSON files in a directory, recursively. Throws if the path cannot be read. */
 export const readFiles = async (path: string, check: Validator): Promise<Files> => {
-  const manifests: Manifest[] = [];
-  const unknown: Manifest[] = [];
-  const policies = new Map<string, EtcdPolicy>();
-  const namespaces = new Map<string, Record<string, string>>();
-  const unreadable: string[] = [];
-  const policyErrors: string[] = [];
+  const collected: Collected = {
+    manifests: [],
+    policies: new Map(),
+    unknown: [],
+    namespaces: new Map(),
+    unreadable: [],
+    policyErrors: [],
+  };
   for (const file of await listFiles(path, true)) {
     const objects = await readObjects(file, file === path).catch((error: unknown) => {
       if (!(error instanceof FileError)) throw error;
-      unreadable.push(error.message);
+      collected.unreadable.push(error.message);
       return [];
     });
-    for (const { value: object, place } of objects) {
-      const kind = asText(object.kind);
-      const metadata = isRecord(object.metadata) ? withoutNulls(object.metadata) : {};
-      const name = asText(metadata.name);
-      const located = (mistakes: readonly Mistake[], subject = ''): string[] =>
-        mistakes.map((mistake) => `${place(mistake.path)}: ${subject}${mistake.message}`);
-      if (kind === 'Namespace' && object.apiVersion === 'v1') {
-        const labels = metadata.labels ?? {};
-        namespaces.set(name, labels as Record<string, string>);
-        unreadable.push(...located(labelMistakes(labels), `Namespace ${name}: `));
-      }
-      if (!isOurs(object, check)) continue;
-      if (kind === 'EtcdPolicy') {
-        const found = check(kind, object);
-        if (policies.has(name))
-          found.push({
-            path: ['metadata', 'name'],
-            message: 'another policy has the same name; keep only one of them',
-          });
-        policyErrors.push(...located(found, `EtcdPolicy ${name}: `));
-        policies.set(name, object as unknown as EtcdPolicy);
-        continue;
-      }
-      const isEvaluated = EVALUATED_KINDS.includes(kind);
-      if (!isEvaluated && check.hasKind(kind)) continue;
-      const errors = located(isEvaluated ? check(kind, object) : [unknownKind(kind)]);
-      const found: Manifest = {
-        kind: kind as Manifest['kind'],
-        name,
-        namespace: asText(metadata.namespace) || 'default',
-        spec: object.spec ?? {},
-        file: displayName(file),
-        errors,
-      };
-      manifests.push(found);
-      if (!isEvaluated) unknown.push(found);
+    for (const loaded of objects) {
+      const { kind, apiVersion } = loaded.value;
+      if (kind === 'Namespace' && apiVersion === 'v1') addNamespace(collected, loaded);
+      if (!isOurs(loaded.value, check)) continue;
+      if (kind === 'EtcdPolicy') addPolicy(collected, loaded, check);
+      else addManifest(collected, loaded, file, check);
     }
   }
-  return { manifests, unknown, policies: [...policies.values()], namespaces, unreadable, policyErrors };
+  return { ...collected, policies: [...collected.policies.values()] };
+};
+
+const metadataOf = ({ value }: LoadedObject): Readonly<Record<string, unknown>> =>
+  isRecord(value.metadata) ? withoutNulls(value.metadata) : {};
+
+const located = ({ place }: LoadedObject, mistakes: readonly Mistake[], subject = ''): string[] =>
+  mistakes.map((mistake) => `${place(mistake.path)}: ${subject}${mistake.message}`);
+
+const addNamespace = ({ namespaces, unreadable }: Collected, loaded: LoadedObject): void => {
+  const metadata = metadataOf(loaded);
+  const name = asText(metadata.name);
+  const labels = metadata.labels ?? {};
+  namespaces.set(name, labels as Record<string, string>);
+  unreadable.push(...located(loaded, labelMistakes(labels), `Namespace ${name}: `));
+};
+
+const addPolicy = ({ policies, policyErrors }: Collected, loaded: LoadedObject, check: Validator): void => {
+  const name = asText(metadataOf(loaded).name);
+  const mistakes = check('EtcdPolicy', loaded.value);
+  if (policies.has(name))
+    mistakes.push({ path: ['metadata', 'name'], message: 'another policy has the same name; keep only one of them' });
+  policyErrors.push(...located(loaded, mistakes, `EtcdPolicy ${name}: `));
+  policies.set(name, loaded.value as unknown as EtcdPolicy);
+};
+
+/** Skips the operator's kinds that no policy limits. */
+const addManifest = ({ manifests, unknown }: Collected, loaded: LoadedObject, file: string, check: Validator): void => {
+  const kind = asText(loaded.value.kind);
+  const isEvaluated = EVALUATED_KINDS.includes(kind);
+  if (!isEvaluated && check.hasKind(kind)) return;
+  const { name, namespace } = metadataOf(loaded);
+  const errors = located(loaded, isEvaluated ? check(kind, loaded.value) : [unknownKind(kind)]);
+  const manifest: Manifest = {
+    kind: kind as Manifest['kind'],
+    name: asText(name),
+    namespace: asText(namespace) || 'default',
+    spec: loaded.value.spec ?? {},
+    file: displayName(file),
+    errors,
+  };
+  manifests.push(manifest);
+  if (!isEvaluated) unknown.push(manifest);
 };
 
 const asText = (value: unknown): string =>

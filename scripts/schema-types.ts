@@ -11,6 +11,8 @@ const singular = (word: string): string => word.replace(/ies$/, 'y').replace(/ch
 const requiredOnCreate = ({ 'x-kubernetes-validations': rules = [] }: Schema): string[] =>
   rules.flatMap(({ rule }) => /^oldSelf\.hasValue\(\) \|\| has\(self\.(\w+)\)$/.exec(rule)?.[1] ?? []);
 
+const descriptionOf = ({ description }: Schema): JSONSchema => omitUndefined({ description });
+
 /** Returns the module source for one kind. Throws if two nested types would get the same name. */
 export const generateTypes = async (kind: Kind): Promise<string> => {
   const definitions: Record<string, JSONSchema> = {};
@@ -24,49 +26,54 @@ export const generateTypes = async (kind: Kind): Promise<string> => {
     return { tsType: name };
   };
 
-  const convert = (schema: Schema, path: string[]): JSONSchema => {
-    const described = schema.description === undefined ? {} : { description: schema.description };
+  const importedType = (path: string[]): JSONSchema | undefined => {
     const known = kubernetesType(kind, path.join('.'));
-    if (known) {
-      const names = imports.get(known.module) ?? new Set();
-      imports.set(known.module, names.add(known.type));
-      const type = known.partial ? `Partial<${known.type}>` : known.type;
-      return { ...described, tsType: known.array ? `${type}[]` : type };
-    }
-    // Nested type names omit `spec` and `status`, as in EtcdQuorumOperation. define() throws if that ever causes a
-    // collision.
-    const inner = path.length > 1 ? path.slice(1) : path;
-    const name = kind.kind + inner.map(capitalize).join('');
-    if (schema['x-kubernetes-int-or-string']) return { ...described, tsType: 'number | string' };
-    if (schema.enum) {
-      return { ...described, ...define(name, { ...described, enum: schema.enum as string[] }) };
-    }
-    if (schema.type === 'array') {
-      const parts = [...path.slice(0, -1), singular(path.at(-1) ?? '')];
-      return { ...described, type: 'array', items: convert(schema.items ?? {}, parts) };
-    }
-    if (schema.type === 'object' && schema.properties) {
+    if (!known) return undefined;
+    const names = imports.get(known.module) ?? new Set();
+    imports.set(known.module, names.add(known.type));
+    const type = known.partial ? `Partial<${known.type}>` : known.type;
+    return { tsType: known.array ? `${type}[]` : type };
+  };
+
+  /**
+   * Nested type names omit `spec` and `status`, as in EtcdQuorumOperation. define() throws if that ever causes a
+   * collision.
+   */
+  const typeName = (path: string[]): string =>
+    kind.kind + (path.length > 1 ? path.slice(1) : path).map(capitalize).join('');
+
+  const objectType = (schema: Schema, path: string[]): JSONSchema => {
+    if (schema.properties) {
       const properties: Record<string, JSONSchema> = {};
       for (const [key, value] of Object.entries(schema.properties)) properties[key] = convert(value, [...path, key]);
-      const body: JSONSchema = {
-        ...described,
+      return define(typeName(path), {
+        ...descriptionOf(schema),
         type: 'object',
         properties,
         required: [...(schema.required ?? []), ...requiredOnCreate(schema)],
         additionalProperties: false,
-      };
-      return { ...described, ...define(name, body) };
+      });
     }
-    if (schema.type === undefined) return { ...described, tsType: 'unknown' };
-    if (schema.type === 'object' && schema['x-kubernetes-preserve-unknown-fields']) {
-      return { ...described, tsType: 'object' };
-    }
-    if (schema.type === 'object') {
-      const values = typeof schema.additionalProperties === 'object' ? schema.additionalProperties : {};
-      return { ...described, type: 'object', additionalProperties: convert(values, path) };
-    }
-    return { ...described, type: schema.type as 'string' };
+    if (schema['x-kubernetes-preserve-unknown-fields']) return { tsType: 'object' };
+    const values = typeof schema.additionalProperties === 'object' ? schema.additionalProperties : {};
+    return { type: 'object', additionalProperties: convert(values, path) };
   };
+
+  const ownType = (schema: Schema, path: string[]): JSONSchema => {
+    if (schema['x-kubernetes-int-or-string']) return { tsType: 'number | string' };
+    if (schema.enum) return define(typeName(path), { ...descriptionOf(schema), enum: schema.enum as string[] });
+    if (schema.type === 'array') {
+      const parts = [...path.slice(0, -1), singular(path.at(-1) ?? '')];
+      return { type: 'array', items: convert(schema.items ?? {}, parts) };
+    }
+    if (schema.type === 'object') return objectType(schema, path);
+    return schema.type === undefined ? { tsType: 'unknown' } : { type: schema.type as 'string' };
+  };
+
+  const convert = (schema: Schema, path: string[]): JSONSchema => ({
+    ...descriptionOf(schema),
+    ...(importedType(path) ?? ownType(schema, path)),
+  });
 
   const spec = kind.schema.properties?.spec ?? {};
   const status = kind.schema.properties?.status ?? {};

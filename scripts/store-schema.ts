@@ -221,7 +221,7 @@ const skipHashCheck: Schema = {
 };
 
 const exactlyOne = ({ path, exact }: StoreField, choices: readonly string[]): Validation => {
-  const count = `[${choices.map((one) => `has(self.${one})`).join(', ')}].filter(given, given).size()`;
+  const count = `[${choices.map((choice) => `has(self.${choice})`).join(', ')}].filter(given, given).size()`;
   const demand = `${path} must have exactly one of ${choices.slice(0, -1).join(', ')} and ${choices.at(-1)}`;
   const remedy = 'set one and remove any others';
   if (!exact) return { rule: `${count} == 1`, message: `${demand}; ${remedy}` };
@@ -231,7 +231,7 @@ const exactlyOne = ({ path, exact }: StoreField, choices: readonly string[]): Va
         message: `${demand}, even with archive, because a new cluster has no archive of its own; ${remedy}`,
       }
     : {
-        rule: `${count} == 1 || has(self.archive) && ${choices.map((one) => `!has(self.${one})`).join(' && ')}`,
+        rule: `${count} == 1 || has(self.archive) && ${choices.map((choice) => `!has(self.${choice})`).join(' && ')}`,
         message: `${demand}, or only archive for the cluster's own archive; ${remedy}`,
       };
 };

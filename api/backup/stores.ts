@@ -33,7 +33,7 @@ export const storeURI = (kind: StoreKind, name: string): string => `${URI_PARTS[
 
 /** Undefined if the fields have no store of a known kind. */
 export const addressOf = (fields: Partial<Stores>): StoreAddress | undefined => {
-  const kind = STORE_KINDS.find((one) => fields[one] !== undefined);
+  const kind = STORE_KINDS.find((candidate) => fields[candidate] !== undefined);
   if (kind === undefined) return undefined;
   const [, name, key] = URI_PARTS[kind];
   const store = fields[kind] as Partial<Record<typeof name | typeof key | 'endpoint', string>>;
@@ -45,7 +45,7 @@ export type ObjectURI = { readonly kind: StoreKind; readonly name: string; reado
 
 export const parseObjectURI = (uri: string): ObjectURI | undefined => {
   const [, scheme, name = '', key = ''] = /^(\w+):\/\/([^/]+)\/(.+)$/.exec(uri) ?? [];
-  const kind = STORE_KINDS.find((one) => URI_PARTS[one][0] === scheme);
+  const kind = STORE_KINDS.find((candidate) => URI_PARTS[candidate][0] === scheme);
   return kind && { kind, name, key };
 };
 

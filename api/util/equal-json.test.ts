@@ -9,7 +9,7 @@ const reordered = (value: unknown): unknown => {
   return Object.fromEntries(
     Object.entries(value)
       .toReversed()
-      .map(([key, one]) => [key, reordered(one)]),
+      .map(([key, item]) => [key, reordered(item)]),
   );
 };
 

@@ -11,10 +11,10 @@ const PROSE_FIELDS: ReadonlySet<string> = new Set([
 
 const clean = (value: unknown, isProse: boolean): unknown => {
   if (typeof value === 'string') return isProse ? withoutControls(value) : value;
-  if (Array.isArray(value)) return value.map((one) => clean(one, isProse));
+  if (Array.isArray(value)) return value.map((item) => clean(item, isProse));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([key, one]) => [key, clean(one, isProse || PROSE_FIELDS.has(key))]),
+    Object.entries(value).map(([key, field]) => [key, clean(field, isProse || PROSE_FIELDS.has(key))]),
   );
 };
 

@@ -58,7 +58,7 @@ describe('the Backup step', () => {
       observed: { composite: { resource: { ...resource, status } } },
     });
     assert.deepEqual(
-      conditions.map((one) => `${one.type} ${one.status} ${one.reason}`),
+      conditions.map((condition) => `${condition.type} ${condition.status} ${condition.reason}`),
       ['BackupHealthy Unknown BackupNotConfigured'],
     );
   });
@@ -188,8 +188,8 @@ describe('a second store', () => {
   });
 
   test('makes BackupHealthy report the worse of the two stores', () => {
-    const health = (one: object, other?: object): string => {
-      const [{ status, message = '' } = {}] = composed(spec, one, other).conditions ?? [];
+    const health = (first: object, other?: object): string => {
+      const [{ status, message = '' } = {}] = composed(spec, first, other).conditions ?? [];
       return `${status} ${message.startsWith('spec.backup.second') ? 'second' : 'first'}`;
     };
     const [good, bad, pending] = [

@@ -27,8 +27,10 @@ export const withGrownStorage = (request: RunFunctionRequest, cluster: Cluster):
       : []),
     // The ceiling may have been lowered since.
     ceiling === undefined || growth?.size === undefined ? undefined : [growth.size, ceiling].toSorted(compare)[0],
-  ].filter((one) => one !== undefined);
-  const size = sizes.toSorted(compare).findLast((one) => compare(one, storage.size ?? DEFAULT_VOLUME_SIZE) > 0);
+  ].filter((quantity) => quantity !== undefined);
+  const size = sizes
+    .toSorted(compare)
+    .findLast((candidate) => compare(candidate, storage.size ?? DEFAULT_VOLUME_SIZE) > 0);
   const quotas = [
     growth?.quotaBackendBytes ?? 0,
     ...members.map((spec) => (ceiling === undefined || spec.derivedQuota ? 0 : (spec.options?.quotaBackendBytes ?? 0))),

@@ -98,7 +98,9 @@ const isBootstrapping = (request: RunFunctionRequest): boolean => {
 /** If the EtcdQuorum is lost or an orphaned cluster is being adopted, only the EtcdMembers record the medium. */
 const recordedMedium = (request: RunFunctionRequest, cluster: Cluster): Storage => {
   const members = activeMembers(request, cluster).map((member) => asRecord(asRecord(member.spec).storage).medium);
-  const medium = [asRecord(observedQuorum(request)?.spec).medium, ...members].find((one) => typeof one === 'string');
+  const medium = [asRecord(observedQuorum(request)?.spec).medium, ...members].find(
+    (recorded) => typeof recorded === 'string',
+  );
   return medium === undefined ? {} : { medium };
 };
 
@@ -112,7 +114,7 @@ const recordedVolume = (request: RunFunctionRequest, cluster: Cluster): Storage 
       return { storageClassName: typeof storageClassName === 'string' ? storageClassName : undefined, size };
     }
     const { volumes } = asRecord(asRecord(asRecord(spec).template).spec);
-    const tmpfs = Array.isArray(volumes) ? volumes.find((one) => asRecord(one).name === DATA_VOLUME) : undefined;
+    const tmpfs = Array.isArray(volumes) ? volumes.find((volume) => asRecord(volume).name === DATA_VOLUME) : undefined;
     const { sizeLimit } = asRecord(asRecord(tmpfs).emptyDir);
     if (isNonEmptyString(sizeLimit)) return { size: sizeLimit };
   }

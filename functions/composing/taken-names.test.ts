@@ -31,7 +31,7 @@ const takenNames = ({ desired }: PipelineResult) =>
 const assertReports = (result: PipelineResult, id: string): void => {
   assert.deepEqual(takenNames(result), [id]);
   for (const [type, status] of Object.entries({ Accepted: 'False', Stalled: 'True' })) {
-    const found = result.conditions.find((one) => one.type === type);
+    const found = result.conditions.find((condition) => condition.type === type);
     assert.deepEqual([found?.status, found?.reason], [status, 'NameTaken']);
     assert.ok(found?.message?.startsWith(id));
   }
@@ -64,7 +64,7 @@ for (const [key, id] of Object.entries({
     const result = beside([object(id)], observed);
     assert.deepEqual(
       keys(result),
-      keys(beside([], observed)).filter((one) => one !== key),
+      keys(beside([], observed)).filter((other) => other !== key),
     );
     assertReports(result, id);
   });

@@ -63,7 +63,7 @@ const render = (spec: Spec, situation: Situation = {}) => {
   });
   assert.equal(result.fatal, undefined);
   const objects = result.desired.resources ?? {};
-  const find = (type: string) => result.conditions.find((one) => one.type === type);
+  const find = (type: string) => result.conditions.find((condition) => condition.type === type);
   const rendered = objects['external-service']?.resource as Service | undefined;
   return {
     objects,

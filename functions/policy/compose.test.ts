@@ -16,7 +16,7 @@ type Resources = Record<string, Resource>;
 
 const keys = ({ desired }: PipelineResult): string[] => Object.keys(desired.resources ?? {}).sort();
 const condition = ({ conditions }: PipelineResult, type = 'Accepted'): string => {
-  const found = conditions.find((one) => one.type === type);
+  const found = conditions.find((reported) => reported.type === type);
   return `${found?.status} ${found?.reason}`;
 };
 const memberSpec = (resources: Resources | undefined, ordinal = 0): EtcdMember['spec'] | undefined =>

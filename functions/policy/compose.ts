@@ -173,7 +173,7 @@ const isControlledByAnother = (quorum: EtcdQuorum | undefined, { uid }: Cluster)
   return (
     uid !== '' &&
     Array.isArray(owners) &&
-    owners.map(asRecord).some((one) => one.controller === true && one.uid !== uid)
+    owners.map(asRecord).some((owner) => owner.controller === true && owner.uid !== uid)
   );
 };
 

@@ -126,7 +126,9 @@ export const effectiveSpec = (
   const sorted = contributions.toSorted(byOrder);
   const origins: Record<string, string> = {};
   let spec = cluster;
-  const hasDestination = [cluster, ...sorted.map(({ defaults }) => defaults)].some((one) => one?.backup?.destination);
+  const hasDestination = [cluster, ...sorted.map(({ defaults }) => defaults)].some(
+    (source) => source?.backup?.destination,
+  );
   // Highest order first, because the first default for a field wins.
   for (const { name, defaults } of sorted.toReversed()) {
     const defaulted: string[] = [];

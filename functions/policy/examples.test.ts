@@ -61,7 +61,7 @@ test("the bank and both plans keep a namespace out of its neighbour's backups", 
     ...(await readExamplePolicies('bank.yaml')),
     ...(await readExamplePolicies('tenants.yaml')),
   ];
-  for (const { limits = {} } of [bank, free, paid].map((one) => one?.spec ?? assert.fail())) {
+  for (const { limits = {} } of [bank, free, paid].map((example) => example?.spec ?? assert.fail())) {
     const restoring = (key: string): string[] => {
       const source = { s3: { endpoint: limits.storeEndpoints?.[0], bucket: 'etcd', key } };
       return findViolations(limits, 'EtcdCluster', {

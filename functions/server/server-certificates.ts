@@ -19,9 +19,9 @@ export type Certificates = {
 /** Reads all files. The error names every file that cannot be read, in the order of `paths`. */
 const readAll = async (paths: readonly string[]): Promise<readonly string[]> => {
   const read = await Promise.allSettled(paths.map((path) => readFile(path, 'utf8')));
-  const failures = read.flatMap((one) => (one.status === 'rejected' ? [String(one.reason)] : []));
+  const failures = read.flatMap((result) => (result.status === 'rejected' ? [String(result.reason)] : []));
   if (failures.length > 0) throw new Error(failures.join('; '));
-  return read.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
+  return read.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
 };
 
 /** Throws an error that names the file if it is missing or invalid, or if the key does not match the certificate. */

@@ -69,7 +69,7 @@ export const composeStatus: Compose = handleRenderErrors((request) => {
 const inheritsName = ({ name, spec }: Cluster, takenNames: readonly string[]): boolean =>
   spec.takeover?.statefulSet === name &&
   spec.takeover.service !== name &&
-  takenNames.every((one) => one === `Service/${peerServiceName(name)}`);
+  takenNames.every((taken) => taken === `Service/${peerServiceName(name)}`);
 
 /** The status of an existing cluster whose spec a later step rejects. It replaces what this step has reported. */
 export const respondRefused = (request: RunFunctionRequest, refusal: Refusal): RunFunctionResponse =>

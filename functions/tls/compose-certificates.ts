@@ -29,15 +29,15 @@ export const composeCertificates: Compose = handleRenderErrors((request) => {
   const required = [...cas.filter(({ kind }) => kind === CERTIFICATE.kind), ...desired.filter(isRequired)];
   const ready = required.every(({ name }) => isReady(request, name));
   const certificates = desired.flatMap(
-    (one) => followManagedCA(one, cas, (name) => observedCertificate(request, name)) ?? [],
+    (certificate) => followManagedCA(certificate, cas, (name) => observedCertificate(request, name)) ?? [],
   );
   const resources = Object.fromEntries(
     [...cas, ...certificates]
       // Return existing objects until Crossplane has fetched the CRD, because it deletes omitted ones.
-      .filter((one) => installed ?? request.observed?.resources?.[resourceKey(one)] !== undefined)
-      .map((one) => {
-        const isAwaited = one.kind === CERTIFICATE.kind && required.some(({ name }) => name === one.name);
-        return [resourceKey(one), renderObject(set, one, !isAwaited || isReady(request, one.name))];
+      .filter((object) => installed ?? request.observed?.resources?.[resourceKey(object)] !== undefined)
+      .map((object) => {
+        const isAwaited = object.kind === CERTIFICATE.kind && required.some(({ name }) => name === object.name);
+        return [resourceKey(object), renderObject(set, object, !isAwaited || isReady(request, object.name))];
       }),
   );
   const names = checkNames(request, resources);

@@ -35,7 +35,7 @@ export const renderManagedCAs = (
 ): CertManagerObject[] =>
   MANAGED_CAS.flatMap((role): CertManagerObject[] => {
     const name = managedCAName(cluster, role);
-    const first = certificates.find((one) => isIssuedBy(one, name));
+    const first = certificates.find((certificate) => isIssuedBy(certificate, name));
     if (first === undefined) return [];
     const { labels, annotations, spec } = first;
     const metadata = omitUndefined({ labels, annotations });

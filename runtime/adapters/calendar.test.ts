@@ -5,7 +5,9 @@ import { computeScheduleTimes } from './calendar.ts';
 const around = (schedule: string, timeZone: string | undefined, now: string): (string | undefined)[] => {
   const times = computeScheduleTimes(schedule, timeZone, Date.parse(now));
   assert.ok(!('invalid' in times), JSON.stringify(times));
-  return [times.before, times.last, times.next].map((one) => (one === undefined ? one : new Date(one).toISOString()));
+  return [times.before, times.last, times.next].map((time) =>
+    time === undefined ? time : new Date(time).toISOString(),
+  );
 };
 
 describe('cron schedule times', () => {

@@ -42,7 +42,7 @@ const isNameMissing: Peers['isNameMissing'] = async (host, namespace, signal) =>
     return false;
   } catch (error) {
     const errors: unknown[] = error instanceof AggregateError ? error.errors : [error];
-    const lookupError = errors.find((one) => codeOf(one) !== NOTFOUND && codeOf(one) !== NODATA);
+    const lookupError = errors.find((error) => codeOf(error) !== NOTFOUND && codeOf(error) !== NODATA);
     if (lookupError !== undefined) throw lookupError;
     return true;
   } finally {

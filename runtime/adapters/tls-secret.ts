@@ -67,7 +67,7 @@ const allowedUsages = (chain: readonly X509Certificate[]): ObservedLeaf['usages'
     .filter((usages) => !usages.includes(ANY_USAGE))
     .map((usages) => new Set(usages));
   const [first] = lists;
-  return first && [...first].filter((oid) => lists.every((one) => one.has(oid))).map((oid) => USAGES[oid] ?? 'other');
+  return first && [...first].filter((oid) => lists.every((list) => list.has(oid))).map((oid) => USAGES[oid] ?? 'other');
 };
 
 type Chain = readonly X509Certificate[];
@@ -85,13 +85,13 @@ const buildChains = (leaf: X509Certificate, intermediates: Chain, authorities: C
     checks >= MAX_SIGNATURE_CHECKS
       ? []
       : among
-          .filter((one) => subject.checkIssued(one))
+          .filter((issuer) => subject.checkIssued(issuer))
           .slice(0, MAX_ISSUER_CANDIDATES)
-          .filter((one) => checks++ < MAX_SIGNATURE_CHECKS && subject.verify(one.publicKey));
+          .filter((issuer) => checks++ < MAX_SIGNATURE_CHECKS && subject.verify(issuer.publicKey));
   const extend = (chain: Chain, last: X509Certificate): readonly Chain[] => {
-    if (authorities.some((one) => one.fingerprint256 === last.fingerprint256)) return [chain];
+    if (authorities.some((authority) => authority.fingerprint256 === last.fingerprint256)) return [chain];
     if (chain.length === MAX_CHAIN_LENGTH) return [];
-    const unused = intermediates.filter((one) => !chain.includes(one));
+    const unused = intermediates.filter((intermediate) => !chain.includes(intermediate));
     return [
       ...findIssuers(last, authorities).map((anchor) => [...chain, anchor]),
       ...findIssuers(last, unused).flatMap((next) => extend([...chain, next], next)),
@@ -164,7 +164,7 @@ const observeLeaf = (
   const anchor = path.at(-1);
   const chain = path.length === 0 ? [leaf] : path;
   // The peer parses every certificate that it receives, even those that the chain does not need.
-  const rejected = [leaf, ...intermediates].map(parseProblem).find((one) => one !== undefined) ?? problem;
+  const rejected = [leaf, ...intermediates].map(parseProblem).find((found) => found !== undefined) ?? problem;
   return {
     fingerprint: fingerprint(leaf),
     subject: oneLine(leaf.subject),

@@ -153,9 +153,9 @@ const forbiddenName = (ca: Fields, leaf: Fields): string | undefined => {
   if (names.length * (permitted.length + excluded.length) > MAX_NAME_COMPARISONS) {
     return 'has too many name constraints';
   }
-  const name = names.find((one) => {
-    const applying = (all: readonly Element[]): Element[] => all.filter(({ tag }) => tag === one.tag);
-    const covers = (constraint: Element): boolean => isWithin(one, constraint);
+  const name = names.find((candidate) => {
+    const applying = (all: readonly Element[]): Element[] => all.filter(({ tag }) => tag === candidate.tag);
+    const covers = (constraint: Element): boolean => isWithin(candidate, constraint);
     return applying(excluded).some(covers) || (applying(permitted).length > 0 && !applying(permitted).some(covers));
   });
   if (name === undefined) return undefined;

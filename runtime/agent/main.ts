@@ -127,8 +127,8 @@ program
       const roots =
         username === undefined || password === undefined
           ? []
-          : [password, ...formerPasswords(former)].map((one) =>
-              createMemberClient({ url: endpoint, auth: { username, password: one } }),
+          : [password, ...formerPasswords(former)].map((candidate) =>
+              createMemberClient({ url: endpoint, auth: { username, password: candidate } }),
             );
       try {
         const newPassword = resetRootPassword === true ? password : undefined;

@@ -40,8 +40,8 @@ const watch = async (streams: readonly (readonly (Buffer | 'awaitDelivery')[])[]
   };
   const client = createWatchClient({ url: stub.url }, { fragmentTimeoutMs });
   const revisions: unknown[] = [];
-  const onRevision = (one: unknown): void => {
-    revisions.push(one);
+  const onRevision = (revision: unknown): void => {
+    revisions.push(revision);
     delivered.resolve();
   };
   const end = await client

@@ -57,7 +57,7 @@ export const fromIntermediary = (status: number, source: string, action: string,
 
 /** If a host has several addresses, the error has no message of its own but wraps one error per address. */
 export const describeNetworkError = (error: Error): string =>
-  error instanceof AggregateError ? error.errors.map((one: Error) => one.message).join('; ') : error.message;
+  error instanceof AggregateError ? error.errors.map((cause: Error) => cause.message).join('; ') : error.message;
 
 export const incompleteListing = (action: string, why: string): StoreError =>
   new StoreError('Refused', action, `the listing is incomplete: ${why}`);

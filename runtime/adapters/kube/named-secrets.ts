@@ -124,7 +124,7 @@ export const createNamedSecrets = (options: NamedSecretsOptions): NamedSecrets =
         await Promise.race([first, sleep(clock, INITIAL_SYNC_MS, cancelWait.signal)]);
         cancelWait.abort();
       }
-      return new Map([...own].map(([name, one]) => [name, view(one, namespace, name)]));
+      return new Map([...own].map(([name, watched]) => [name, view(watched, namespace, name)]));
     },
     get: (namespace, name) => {
       const own = watches.get(`${namespace}/${name}`);

@@ -98,7 +98,7 @@ test('watches share as few connections as the server allows, and stop when their
   const kube = await connectTo(t, server);
   const stop = new AbortController();
   const watches = Array.from({ length: 25 }, (_, n) => watchOne(t, kube, `s${n}`, stop.signal));
-  const first = await Promise.all(watches.map((one) => one.next()));
+  const first = await Promise.all(watches.map((watch) => watch.next()));
   assert.deepEqual(
     first.map(({ value }) => value),
     watches.map((_, n) => ({ type: 'BOOKMARK', resourceVersion: String(n) })),
@@ -106,7 +106,7 @@ test('watches share as few connections as the server allows, and stop when their
   assert.equal(sessions.size, 3);
   assert.deepEqual([...new Set(requests)], ['HTTP/2.0 Bearer word']);
   stop.abort();
-  const ends = await Promise.allSettled(watches.map((one) => one.next()));
+  const ends = await Promise.allSettled(watches.map((watch) => watch.next()));
   assert.ok(ends.every((end) => end.status === 'rejected' && (end.reason as KubeError).reason === 'Cancelled'));
   await until(() => open() === 0 && sessions.size === 0);
 });
@@ -117,7 +117,7 @@ test('a broken connection fails its watches, and the next watch gets a new conne
   server.on('connection', (socket) => sockets.push(socket));
   const kube = await connectTo(t, server);
   const watches = [watchOne(t, kube, 's1'), watchOne(t, kube, 's2')];
-  await Promise.all(watches.map((one) => one.next()));
+  await Promise.all(watches.map((watch) => watch.next()));
   assert.equal(sockets.length, 1);
   for (const socket of sockets) socket.resetAndDestroy();
   for (const one of watches) {

@@ -155,7 +155,7 @@ export class ArchiveStore {
     const isComplete = ({ name }: Base): boolean => databases.has(name) && manifests.has(name);
     return {
       objects: [...bases.filter(isComplete), ...segments],
-      incomplete: bases.filter((one) => !isComplete(one)),
+      incomplete: bases.filter((base) => !isComplete(base)),
       rejected,
       markers,
       logModified,
@@ -168,11 +168,11 @@ export class ArchiveStore {
 
   async listMarkers(kind: Marker['kind']): Promise<readonly Marker[]> {
     const stored = Readable.from(this.store.list(`${this.prefix}${kind}/`)).take(MAX_MARKERS);
-    return (await stored.toArray()).flatMap((one: StoredObject) => this.#parseMarker(one));
+    return (await stored.toArray()).flatMap((object: StoredObject) => this.#parseMarker(object));
   }
 
   #parseMarker({ key, sizeBytes, modified }: StoredObject): readonly Marker[] {
-    const kind = MARKER_KINDS.find((one) => isInDirectory(key, `${this.prefix}${one}/`));
+    const kind = MARKER_KINDS.find((candidate) => isInDirectory(key, `${this.prefix}${candidate}/`));
     return kind === undefined ? [] : [{ kind, name: fileNameOf(key), isEmpty: sizeBytes === 0n, modified }];
   }
 

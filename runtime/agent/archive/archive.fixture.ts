@@ -120,8 +120,9 @@ export const openArchiveFixture = async () => {
         options: { records?: LogRecord[]; starts?: true; pack?: true } = {},
       ) => {
         const revisions = Array.from({ length: last - after }, (_, index) => after + index + 1);
-        const records = options.records ?? revisions.flatMap((one) => [revisionRecord(one), mark(one, one)]);
-        const time = Math.max(at(last), ...records.map((one) => ('time' in one ? one.time : 0)));
+        const records =
+          options.records ?? revisions.flatMap((revision) => [revisionRecord(revision), mark(revision, revision)]);
+        const time = Math.max(at(last), ...records.map((record) => ('time' in record ? record.time : 0)));
         const range = { kind: options.pack ? 'pack' : 'segment', after, last, time, starts: !!options.starts } as const;
         const segment = await archive.writeSegment(range, [toBlock(records)]);
         return { ...segment, path: join(directory.path, archive.key(segment)) };

@@ -182,7 +182,7 @@ const readFinalRevision = async (
   const final = findFinalRevision(markers, findHead(objects));
   if (final === undefined) return undefined;
   const backups = await readBackups(store, location, 'snapshots').catch(ignoreAccessDenied);
-  const last = backups?.histories.find((one) => one.clusterID === clusterID)?.lastRevision;
+  const last = backups?.histories.find((history) => history.clusterID === clusterID)?.lastRevision;
   return Number(last ?? 0) > final ? undefined : final;
 };
 
@@ -262,7 +262,7 @@ export const readArchive = async <T>(
     target ??= toTarget(wanted, listing);
     const usable = objects
       .filter(({ name }) => !unusable.some(({ object }) => object.name === name))
-      .filter((one) => findMissingKey(archive, one, keys?.ids ?? []) === undefined);
+      .filter((object) => findMissingKey(archive, object, keys?.ids ?? []) === undefined);
     const chain = target && findChain(findWindows(usable), target);
     if (target === undefined || chain === undefined)
       throw keyMissing ?? (await explainRefusal(archive, wanted, target, usable, unusable));

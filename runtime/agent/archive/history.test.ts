@@ -20,7 +20,7 @@ test('the history lists the newest revisions that match, and what it could not r
   const read = (query = {}) => readHistory(f.archive, { clusterID: 'a1', prefix: '', limit: 6, ...query });
   const list = async (query = {}) =>
     read(query).then(
-      ({ entries, truncated }) => `${truncated ? '…' : ''}${entries.map((one) => one.revision).join('')}`,
+      ({ entries, truncated }) => `${truncated ? '…' : ''}${entries.map((entry) => entry.revision).join('')}`,
     );
   assert.equal(await list(), '234567');
   assert.equal(await list({ limit: 2 }), '…67');

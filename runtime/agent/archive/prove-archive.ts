@@ -140,7 +140,7 @@ export const proveArchive = async (archive: ArchiveStore, options: ProofOptions)
     const damaged = await findDamagedSegments(archive, objects.filter(isUsable), range);
     if (range.last > 0) read = { revision: String(range.last) };
     if (damaged.length > 0) return reportDamage(damaged);
-    const missing = findMissing(objects).filter((one) => overlaps(one, range));
+    const missing = findMissing(objects).filter((gap) => overlaps(gap, range));
     if (missing.length > 0)
       return { result: 'Damaged', message: `${archive.uri}: ${missing.map(describeMissing).join('; ')}` };
     // The archiver may have merged segments while they were being read.

@@ -45,8 +45,8 @@ export const resolveTime = async (
   const time = marks.reduce((newest, mark) => (mark.revision <= revision ? Math.max(newest, mark.time) : newest), 0);
   if (target - time <= MAX_UNCERTAINTY_MS) return { revision, time: Math.min(time, target) };
   const [next] = marks.filter((mark) => mark.time > target).toSorted((a, b) => a.time - b.time);
-  const nearest = [{ revision, time }, next ?? later].flatMap((one) =>
-    one === undefined ? [] : describePosition(one),
+  const nearest = [{ revision, time }, next ?? later].flatMap((position) =>
+    position === undefined ? [] : describePosition(position),
   );
   throw new Unrestorable(
     'ArchiveTargetUnavailable',

@@ -107,9 +107,9 @@ const createEtcd = (directory: string) => {
 /** The keys of a Secret whose entries are made from these numbers. The first is the current one. */
 export const keysOf = (numbers: readonly number[]): SnapshotKeys =>
   parseKeys(
-    numbers.map((one, index) => [
-      index === 0 ? 'key' : `old-${one}`,
-      Buffer.from(Buffer.alloc(32, one).toString('base64')),
+    numbers.map((byte, index) => [
+      index === 0 ? 'key' : `old-${byte}`,
+      Buffer.from(Buffer.alloc(32, byte).toString('base64')),
     ]),
   );
 

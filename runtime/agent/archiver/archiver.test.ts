@@ -38,7 +38,7 @@ const open = async () => {
     contents: async () =>
       (await f.archive.list()).objects
         .toSorted(inLogOrder)
-        .map((one) => `${one.kind} ${firstRevision(one)}-${lastRevision(one)}`)
+        .map((object) => `${object.kind} ${firstRevision(object)}-${lastRevision(object)}`)
         .join(', '),
   };
 };

@@ -85,7 +85,7 @@ const describeArchive = (
   const all = [...usable, ...locked, ...damaged];
   const head = findHead(all);
   // A new base snapshot is briefly ahead of the log, which is not a gap.
-  const windows = findWindows(usable.filter((one) => lastRevision(one) <= (head ?? 0)));
+  const windows = findWindows(usable.filter((object) => lastRevision(object) <= (head ?? 0)));
   return {
     ...(head === undefined ? {} : { archivedRevision: String(head) }),
     ...(finalRevision === undefined ? {} : { finalRevision: String(finalRevision) }),

@@ -24,8 +24,10 @@ const findUpToDate = async ({ members }: ArchiverContext): Promise<readonly [Res
     return { client, status: await client.status() };
   });
   const first = await firstSuccess(attempts);
-  const all = (await Promise.allSettled(attempts)).flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
-  return [first, ...all.filter((one) => one !== first)];
+  const all = (await Promise.allSettled(attempts)).flatMap((attempt) =>
+    attempt.status === 'fulfilled' ? [attempt.value] : [],
+  );
+  return [first, ...all.filter((member) => member !== first)];
 };
 
 /** Returns a function that computes the `state` of a base snapshot that is taken next. */
@@ -44,7 +46,7 @@ const createStateReader = (ctx: ArchiverContext): (() => Promise<string>) => {
     // The newest version changes only once in a rollout, and in a downgrade only when no member runs it any more.
     const version =
       responders
-        .map((one) => one.status.version)
+        .map((member) => member.status.version)
         .toSorted(compareVersions)
         .at(-1) ?? status.version;
     assertTested(version);
@@ -82,8 +84,8 @@ const takeBase = async (ctx: ArchiverContext, state: string, cause: BaseCause, a
       },
       ({ revision, memberId }) => {
         // Only a member's own address is certain to reach it, and those follow the Service's.
-        const source = members.clients.findLast((one) =>
-          responders.some(({ client, status }) => client === one && status.memberId === memberId),
+        const source = members.clients.findLast((candidate) =>
+          responders.some(({ client, status }) => client === candidate && status.memberId === memberId),
         );
         if (source !== undefined) void abortIfBlocked(source, clock, transfer, aborts);
         if (revision < head) throw new Error(`the member is at revision ${revision}, but the archive is at ${head}`);

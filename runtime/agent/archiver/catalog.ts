@@ -41,7 +41,9 @@ export class Catalog {
   summary(): Summary {
     if (this.#summary === undefined) {
       const { usable, damaged } = this.partition();
-      const { open = [], locked = [] } = Object.groupBy(usable, (one) => (this.isLocked(one) ? 'locked' : 'open'));
+      const { open = [], locked = [] } = Object.groupBy(usable, (object) =>
+        this.isLocked(object) ? 'locked' : 'open',
+      );
       this.#summary = { usable: condense(open), locked: condense(locked), damaged };
     }
     return this.#summary;

@@ -58,7 +58,7 @@ export class Claim {
     await this.#store(true);
     if (!this.isValid) {
       const isNew = ({ name, modified }: Marker): boolean =>
-        !this.#former.some((one) => one.name === name && one.modified === modified);
+        !this.#former.some((marker) => marker.name === name && marker.modified === modified);
       const rival = this.#others(await this.#archive.listMarkers('writers')).find(isNew);
       if (rival !== undefined) {
         this.#lost.abort(this.#inUseBy(rival));
@@ -79,7 +79,7 @@ export class Claim {
     const others = this.#others(markers);
     const closed = others.length === 0 ? [] : await this.#archive.listMarkers('closed');
     const rival = others.find(
-      ({ modified }) => now - modified < SILENCE_MS && !closed.some((one) => one.modified >= modified),
+      ({ modified }) => now - modified < SILENCE_MS && !closed.some((marker) => marker.modified >= modified),
     );
     if (rival !== undefined) {
       if (isClaiming) await this.#store(false);

@@ -92,10 +92,10 @@ export class LogWriter {
   includeHead(events: Buffer, isUnreadable = false): void {
     this.#closeBlock();
     const head = this.#head;
-    const near = this.#catalog.all.filter((one) => firstRevision(one) < head && lastRevision(one) >= head - 1);
-    const copies = near.filter((one) => lastRevision(one) >= head);
+    const near = this.#catalog.all.filter((object) => firstRevision(object) < head && lastRevision(object) >= head - 1);
+    const copies = near.filter((object) => lastRevision(object) >= head);
     const isNeeded =
-      copies.length === 0 ? near.length === 0 : isUnreadable || copies.every((one) => this.#catalog.isLocked(one));
+      copies.length === 0 ? near.length === 0 : isUnreadable || copies.every((copy) => this.#catalog.isLocked(copy));
     if (!isNeeded || this.#queue.some(({ after, last }) => after < head && last >= head - 1)) return;
     this.#head -= 1;
     this.#open = { after: this.#head, time: 0, starts: true, completeUntil: 0 };
@@ -129,7 +129,7 @@ export class LogWriter {
     }
     const [first] = blocks;
     if (first === undefined) return;
-    const max = (field: 'last' | 'time' | 'completeUntil'): number => Math.max(...blocks.map((one) => one[field]));
+    const max = (field: 'last' | 'time' | 'completeUntil'): number => Math.max(...blocks.map((block) => block[field]));
     const range = { ...first, kind: 'segment', last: max('last'), time: max('time') } as const;
     this.#catalog.add(await this.#catalog.archive.writeSegment(range, blocks));
     this.#queue.splice(0, blocks.length);

@@ -60,7 +60,8 @@ const deleteFormerHistories = async ({ catalog, request, clock, log }: Context):
     });
     if (manifest?.clusterUID !== request.cluster.uid) continue;
     await store.removeUnfinished(former.prefix, horizon);
-    for (const key of [...markers.map((one) => former.markerKey(one)), lineageKey(former)]) await store.remove(key);
+    for (const key of [...markers.map((marker) => former.markerKey(marker)), lineageKey(former)])
+      await store.remove(key);
     // The newest manifest goes last, because it shows who owns the rest.
     for (const object of [...objects.filter(isSegment), ...bases]) await former.remove(object);
     log('deleted an expired history', { uri: former.uri });
@@ -93,8 +94,8 @@ export const createMaintenanceTask = (ctx: Context): (() => Promise<void>) => {
     const contents: (readonly Block[] | undefined)[] = await Readable.from(segments).map(tryRead, CONCURRENT).toArray();
     const [first, final] = [segments[0], segments.at(-1)];
     // The next round groups the readable segments again.
-    if (first === undefined || final === undefined || !contents.every((one) => one !== undefined)) return;
-    const time = Math.max(...segments.map((one) => one.time));
+    if (first === undefined || final === undefined || !contents.every((content) => content !== undefined)) return;
+    const time = Math.max(...segments.map((segment) => segment.time));
     const range = { ...first, kind: 'pack', last: final.last, time } as const;
     catalog.add(await archive.writeSegment(range, mergeBlocks(contents.flat())));
     for (const { name } of segments) packed.add(name);

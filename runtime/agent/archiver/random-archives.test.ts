@@ -123,7 +123,7 @@ const createLife = (lab: Lab, sites: readonly Site[], reached: Set<string>) => {
   const restore = async (site: Site, target: ArchiveTarget): Promise<string | undefined> => {
     const rows = await unlessRefused(site.restore(target));
     if (rows === undefined) return undefined;
-    const isReal = timeline.some((one) => one.state === text(rows));
+    const isReal = timeline.some((moment) => moment.state === text(rows));
     assert.ok(isReal, `${JSON.stringify(target)} returned a state that never was: ${text(rows)}`);
     return text(rows);
   };

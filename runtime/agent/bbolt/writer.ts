@@ -29,7 +29,7 @@ type AppendPage = (type: number, descending: readonly Element[]) => number;
 const NO_VALUE = Buffer.alloc(0);
 const elementBytes = ({ key, value }: Element): number => ELEMENT_BYTES + key.length + value.length;
 const usedBytes = (elements: readonly Element[]): number =>
-  elements.reduce((sum, one) => sum + elementBytes(one), PAGE.elements);
+  elements.reduce((sum, element) => sum + elementBytes(element), PAGE.elements);
 const roundToPages = (bytes: number): number => Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
 
 /** bbolt panics when it rebalances a branch page with a single child. */

@@ -35,7 +35,7 @@ async function* listNewerKeys({ members, selector, source }: Comparison): AsyncG
   for (const { start: first, end } of selector.ranges) {
     for (let start: Buffer | undefined = first; start !== undefined; ) {
       const range: KeyRange = { start, end };
-      const { keys } = await members.read((one) => one.listKeys(range, LISTED_KEYS));
+      const { keys } = await members.read((client) => client.listKeys(range, LISTED_KEYS));
       for (const { key } of keys)
         if (selector.inCluster(key, 0, key.length) && !source.has(key)) yield { key, wanted: undefined, sizeBytes: 0 };
       const last: StoredKey | undefined = keys[LISTED_KEYS - 1];

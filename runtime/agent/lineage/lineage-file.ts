@@ -18,7 +18,7 @@ export const readLineage = async (archive: ArchiveStore): Promise<Lineage | unde
     const text = (await collect(archive.store.read(lineageKey(archive)))).toString('utf8');
     const { writer, parents, sources, corruptMembers } = JSON.parse(text) ?? {};
     const isValid =
-      isText(writer) && isList(parents, isParent) && [sources, corruptMembers].every((one) => isList(one, isText));
+      isText(writer) && isList(parents, isParent) && [sources, corruptMembers].every((list) => isList(list, isText));
     return isValid ? { writer, parents, sources, corruptMembers } : undefined;
   } catch (error) {
     const isMissing = error instanceof StoreError && error.reason === 'NotFound';

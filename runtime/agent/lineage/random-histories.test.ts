@@ -162,7 +162,7 @@ const createLife = (d: Destination, isContinuous: boolean, outcomes: Map<string,
       await start(cluster);
     },
     act: (action: Action, choice: number) => {
-      hasFault ||= FAULTS.some((one) => one === action);
+      hasFault ||= FAULTS.some((fault) => fault === action);
       return actions[action](choice);
     },
   };

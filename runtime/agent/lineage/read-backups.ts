@@ -40,7 +40,7 @@ const describeMissingKeys = async (
   const locked = snapshots.flatMap(({ uri, manifest: { encryption } }) =>
     encryption === undefined || available.includes(encryption.keyID) ? [] : [{ uri, id: encryption.keyID }],
   );
-  const byKey = Map.groupBy(usable, (one) => findMissingKey(archive, one, available));
+  const byKey = Map.groupBy(usable, (object) => findMissingKey(archive, object, available));
   const ids = [...new Set([...byKey.keys(), ...locked.map(({ id }) => id)])].filter((id) => id !== undefined);
   if (ids.length === 0) return {};
   const windows = findWindows(byKey.get(undefined) ?? []).map(toArchiveWindow);

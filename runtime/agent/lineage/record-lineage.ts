@@ -57,7 +57,7 @@ export const surveyHistories = async (
   // Any history that is left would make the next snapshot due at once, over and over.
   if (replacesAll) return undefined;
   return findOtherHistory(
-    backups.histories.map((one) => (one.clusterID === clusterID ? { ...one, parents } : one)),
+    backups.histories.map((history) => (history.clusterID === clusterID ? { ...history, parents } : history)),
     clusterID,
   );
 };

@@ -183,10 +183,10 @@ export const applyRetention = async (
 ): Promise<RetentionOutcome> => {
   const { snapshots, skipped } = await takeInventory(order, store, call);
   const isLocked = ({ keyID }: Found): boolean => keyID !== undefined && order.keyIDs?.includes(keyID) === false;
-  const stored = snapshots.map((one): Found => ({ ...one, locked: isLocked(one) }));
+  const stored = snapshots.map((snapshot): Found => ({ ...snapshot, locked: isLocked(snapshot) }));
   const { keep, remove } = selectRetained(stored, order, order.rules, now);
   const { deleted, noncurrentBytes, error } = await deleteSnapshots(store, remove.toReversed(), call);
-  const remaining = [...keep, ...remove.filter((one) => one.complete && !deleted.includes(one))];
+  const remaining = [...keep, ...remove.filter((snapshot) => snapshot.complete && !deleted.includes(snapshot))];
   const oldest = remaining.reduce((earliest, { takenAt }) => Math.min(earliest, takenAt), Number.POSITIVE_INFINITY);
   return {
     removed: deleted.map(({ snapshot }) => snapshot).toSorted(),

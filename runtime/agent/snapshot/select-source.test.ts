@@ -26,7 +26,7 @@ const select = async (given: Readonly<Record<string, Member>>, names = ['a', 'b'
     const base = { clusterId: 'f', memberId: name, leaderId: 'c', version: '3.6.16', dbSizeInUse: 1n, errors: [] };
     return {
       status: async () => {
-        const reason = failures[asked.filter((one) => one === name).length];
+        const reason = failures[asked.filter((member) => member === name).length];
         asked.push(name);
         if (reason !== undefined) throw failure(reason, name);
         return { ...base, ...status, revision: current() } as EtcdMemberStatus;

@@ -56,11 +56,16 @@ const clientDelivery = (
   const [before, after] = [keyPairReader(cas.before), keyPairReader(cas.after)];
   const works = (read: typeof before, { commonName, issued }: SecretHolder, secret: Secret | undefined): boolean =>
     readyCertificate(read(secret, issued?.()), commonName, now) !== undefined;
-  const outdated = holders.filter((one) => !works(after, one, one.delivered) && works(before, one, one.delivered));
+  const outdated = holders.filter(
+    (holder) => !works(after, holder, holder.delivered) && works(before, holder, holder.delivered),
+  );
   const unissued = new Set(
     holders
       .filter(
-        (one) => one.issued !== undefined && users?.has(one.username) !== false && !works(after, one, one.issued()),
+        (holder) =>
+          holder.issued !== undefined &&
+          users?.has(holder.username) !== false &&
+          !works(after, holder, holder.issued()),
       )
       .map(({ username }) => username),
   );

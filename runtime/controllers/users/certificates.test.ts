@@ -92,8 +92,8 @@ const setUp = (t: TestContext) => {
   const syncOnce = async (users: readonly User[]) => {
     const wanted = users.map((user) => ({ ...user, delivered: delivered.get(user.username) }));
     const result = await certificates.sync(ctx, cluster, wanted, t.signal);
-    for (const [username, one] of result.certificates)
-      if (one.is === 'ready') delivered.set(username, { data: one.data });
+    for (const [username, certificate] of result.certificates)
+      if (certificate.is === 'ready') delivered.set(username, { data: certificate.data });
     return result;
   };
   /** Syncs until nothing changes, and returns the first user's certificate. */
@@ -120,9 +120,10 @@ const parsed = (certificate: UserCertificate | undefined): X509Certificate => {
   assert.ok(certificate?.is === 'ready', JSON.stringify(certificate));
   return new X509Certificate(atob(certificate.data['tls.crt']));
 };
-const summary = (one: UserCertificate | undefined): string => {
-  const cause = one?.is === 'pending' ? one : one?.is === 'ready' ? one.problem : undefined;
-  return cause === undefined ? `${one?.is}` : `${one?.is} ${cause.reason}: ${cause.message}`;
+const summary = (certificate: UserCertificate | undefined): string => {
+  const cause =
+    certificate?.is === 'pending' ? certificate : certificate?.is === 'ready' ? certificate.problem : undefined;
+  return cause === undefined ? `${certificate?.is}` : `${certificate?.is} ${cause.reason}: ${cause.message}`;
 };
 
 test('password users share a certificate without a common name, and a certificate user has its own', async (t) => {

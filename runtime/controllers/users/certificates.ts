@@ -78,7 +78,9 @@ const clientTrust = (ctx: SyncContext, cluster: ClusterName, { spec }: Stored<Et
   const { namespace, name } = cluster;
   const { operatorClientSecretName, clientCASecretName } = spec.tls?.client ?? {};
   const names = [operatorClientSecretName, clientCASecretName, inUseSecretName(name, 'operator-client')];
-  const views = new Map(names.flatMap((one) => (one === undefined ? [] : [[one, ctx.secrets.get(namespace, one)]])));
+  const views = new Map(
+    names.flatMap((secret) => (secret === undefined ? [] : [[secret, ctx.secrets.get(namespace, secret)]])),
+  );
   const client = observedCertificates(name, spec.tls, views, readTlsSecret).find(({ role }) => role === 'client');
   const inUse = client && inUseOf(client);
   if (client === undefined || inUse === undefined || !client.secret.known) return undefined;

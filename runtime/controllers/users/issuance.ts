@@ -187,28 +187,39 @@ export const startIssuance = (options: IssuanceOptions, cluster: ClusterName, on
     return [...requested, ...existing, ...orphans];
   };
 
+  /** Forgets the failures of writes that are no longer needed. */
+  const pruneFailures = (writes: readonly Write[]): void => {
+    const names = new Set(writes.map(([name]) => name));
+    for (const name of failures.keys()) if (name === '' ? names.size === 0 : !names.has(name)) failures.delete(name);
+  };
+
+  const isDue = (name: string): boolean => (failures.get(name)?.retryAt ?? 0) <= clock.elapsed();
+
+  /** Performs a write, and records whether it or all writes have to wait before the next attempt. */
+  const attempt = async ([name, write]: Write): Promise<void> => {
+    try {
+      await write();
+      for (const key of [name, '']) failures.delete(key);
+    } catch (error) {
+      if (!isKubeError(error)) throw error;
+      if (error.retry === 'soon' || error.reason === 'Cancelled') return;
+      const key = isKubeError(error, ...REJECTION_REASONS) ? name : '';
+      failures.set(key, { cause: causeOf(error), retryAt: clock.elapsed() + RETRY_MS });
+    }
+  };
+
   return {
     apply: async (...given) => {
       await started.promise;
       if (!isSynced()) return undefined;
       const writes = plannedWrites(...given);
-      const names = new Set(writes.map(([name]) => name));
-      for (const name of failures.keys()) if (name === '' ? names.size === 0 : !names.has(name)) failures.delete(name);
-      const isDue = (name: string): boolean => (failures.get(name)?.retryAt ?? 0) <= clock.elapsed();
+      pruneFailures(writes);
       const due = writes.filter(([name]) => isDue(name));
       // Those that have failed go last, so that they cannot use up every reconcile.
       const ordered = due.toSorted(([a], [b]) => Number(failures.has(a)) - Number(failures.has(b)));
-      for (const [name, write] of ordered.slice(0, MAX_WRITES)) {
+      for (const write of ordered.slice(0, MAX_WRITES)) {
         if (!isDue('')) break;
-        try {
-          await write();
-          for (const key of [name, '']) failures.delete(key);
-        } catch (error) {
-          if (!isKubeError(error)) throw error;
-          if (error.retry === 'soon' || error.reason === 'Cancelled') continue;
-          const key = isKubeError(error, ...REJECTION_REASONS) ? name : '';
-          failures.set(key, { cause: causeOf(error), retryAt: clock.elapsed() + RETRY_MS });
-        }
+        await attempt(write);
       }
       if (writes.length === 0) return undefined;
       return due.length > 0 && isDue('') ? 200 : RETRY_MS;

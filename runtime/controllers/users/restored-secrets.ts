@@ -41,7 +41,7 @@ const adoptSecrets = async (ctx: UserContext, user: User, signal: AbortSignal): 
   const secrets = await listSecrets(ctx, user, signal);
   const { metadata } = (await ctx.kube.get({ resource: userKind, namespace, name }, { signal })) ?? {};
   if (metadata?.uid !== user.metadata.uid || metadata.deletionTimestamp !== undefined) return false;
-  for (const secret of secrets.filter((one) => isUnownedSecret(user, one))) {
+  for (const secret of secrets.filter((candidate) => isUnownedSecret(user, candidate))) {
     const { name, uid, resourceVersion } = secret.metadata;
     ctx.userSecrets.keep(
       await ctx.kube.mergePatch<Secret>(

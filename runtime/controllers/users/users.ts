@@ -187,7 +187,7 @@ const reconcile = async (pass: Pass, users: readonly User[]): Promise<number | u
   const isDecided = (user: User): boolean => reachable !== undefined && admissions?.get(user)?.known === true;
   const wanted = managed
     .map(observe)
-    .filter((one) => (isDecided(one.user) ? receivesSecret(one) : one.admission.kept !== undefined))
+    .filter((observed) => (isDecided(observed.user) ? receivesSecret(observed) : observed.admission.kept !== undefined))
     .map(({ user, secrets }) => ({
       username: usernameOf(user),
       login: user.spec.login ?? 'Password',

@@ -185,6 +185,29 @@ const reportWaiting = (observed: ProofObserved, reason: Reason, message: string)
   status: withProven(observed, { status: 'Unknown', reason, message }),
 });
 
+const planRunningJob = (observed: ProofObserved, job: ObservedProofJob): ProofDecision => {
+  if (job.lingering !== undefined) return { step: { do: 'StopPod', pod: job.lingering }, status: undefined };
+  if (job.crashOutput === undefined) return reportRunning(observed, job);
+  const message = `etcd crashes on the restored data: ${job.crashOutput}`;
+  return recordResult(observed, job, { done: false, reason: 'Unrestorable', message });
+};
+
+const planFinishedJob = (observed: ProofObserved, job: ObservedProofJob): ProofDecision => {
+  if (job.report.known) {
+    const report = job.report.value;
+    // Missing data is not a failure if retention has deleted it.
+    const missing = !report.done && verdictFor(report.reason).reason === 'SnapshotMissing';
+    if (missing && observed.retention === 'removed it') return { step: { do: 'Nothing' }, status: undefined };
+    if (missing && observed.retention === 'may run')
+      return { step: { do: 'Wait', recheckMs: BUSY_MS }, status: undefined };
+    return recordResult(observed, job, report);
+  }
+  // The Job succeeded, but its result was lost with its Pod, so a new Job repeats the test.
+  if (job.state !== 'failed') return { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };
+  const message = describeJobFailure(job, observed.status, job.report.why);
+  return recordResult(observed, job, { done: false, reason: 'Unknown', message });
+};
+
 export const planProof = (observed: ProofObserved): ProofDecision => {
   const { status, job, request } = observed;
   if (observed.deleting || status.phase !== 'Complete') return { step: { do: 'Nothing' }, status: undefined };
@@ -194,33 +217,7 @@ export const planProof = (observed: ProofObserved): ProofDecision => {
     if (job.deleting) return { step: { do: 'Wait', recheckMs: 1_000 }, status: undefined };
     // The result has been recorded, or the annotation has changed.
     if (isDone || job.request !== request) return { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };
-    if (job.state === 'running') {
-      if (job.lingering !== undefined) return { step: { do: 'StopPod', pod: job.lingering }, status: undefined };
-      return job.crashOutput === undefined
-        ? reportRunning(observed, job)
-        : recordResult(observed, job, {
-            done: false,
-            reason: 'Unrestorable',
-            message: `etcd crashes on the restored data: ${job.crashOutput}`,
-          });
-    }
-    if (job.report.known) {
-      const report = job.report.value;
-      // Missing data is not a failure if retention has deleted it.
-      const missing = !report.done && verdictFor(report.reason).reason === 'SnapshotMissing';
-      if (missing && observed.retention === 'removed it') return { step: { do: 'Nothing' }, status: undefined };
-      if (missing && observed.retention === 'may run')
-        return { step: { do: 'Wait', recheckMs: BUSY_MS }, status: undefined };
-      return recordResult(observed, job, report);
-    }
-    return job.state === 'failed'
-      ? recordResult(observed, job, {
-          done: false,
-          reason: 'Unknown',
-          message: describeJobFailure(job, status, job.report.why),
-        })
-      : // The Job succeeded, but its result was lost with its Pod, so a new Job repeats the test.
-        { step: { do: 'DeleteJob', uid: job.uid }, status: undefined };
+    return job.state === 'running' ? planRunningJob(observed, job) : planFinishedJob(observed, job);
   }
   if (isDone) {
     // If the annotation is removed during a test, revert to the previous result so that the condition does not stay at

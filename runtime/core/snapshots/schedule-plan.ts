@@ -129,8 +129,8 @@ const laterFirst = (a: ScheduledSnapshot, b: ScheduledSnapshot): number =>
   b.createdAt - a.createdAt || (a.name < b.name ? 1 : -1);
 
 /** A snapshot's spec is immutable, so one that is blocked by a destination that has been corrected would never start. */
-const needsReplacement = (one: ScheduledSnapshot): boolean =>
-  isRunning(one) && one.outdated === true && one.status.blockedSince !== undefined;
+const needsReplacement = (snapshot: ScheduledSnapshot): boolean =>
+  isRunning(snapshot) && snapshot.outdated === true && snapshot.status.blockedSince !== undefined;
 
 /** When a blocked snapshot or restore test makes the backups unhealthy. */
 const unhealthyAt = ({ status: { blockedSince } }: ScheduledSnapshot): Instant =>
@@ -159,43 +159,47 @@ const canStore = ({ keySecret }: ScheduleObserved): boolean =>
  * Whether the next snapshot cannot wait for the schedule, because the last one is of replaced or corrupt data, is in
  * a former destination, may have been deleted, has lost its key, or still has to record that other histories are given up.
  */
-const isObsolete = (observed: ScheduleObserved, one: ScheduledSnapshot): boolean => {
-  const { clusterID, memberID = '', otherHistory, phase } = one.status;
+const isObsolete = (observed: ScheduleObserved, snapshot: ScheduledSnapshot): boolean => {
+  const { clusterID, memberID = '', otherHistory, phase } = snapshot.status;
   return (
     phase === 'Complete' &&
     ((clusterID !== undefined && clusterID !== (observed.clusterID ?? clusterID)) ||
       observed.corruptMembers?.includes(memberID) === true ||
-      one.outdated === true ||
-      isBeforeLoss(observed, one) ||
-      (snapshotNeeds(one).some(isMissing) && canStore(observed)) ||
+      snapshot.outdated === true ||
+      isBeforeLoss(observed, snapshot) ||
+      (snapshotNeeds(snapshot).some(isMissing) && canStore(observed)) ||
       (otherHistory !== undefined && observed.spec.ifExists === 'Ignore'))
   );
 };
 
 /** When the last snapshot is retried, if it has failed and no other has taken its place. */
 const retryTime = ({ name, snapshots }: ScheduleObserved): Instant | undefined => {
-  const ended = snapshots.filter((one) => !isRunning(one)).toSorted(laterFirst);
+  const ended = snapshots.filter((snapshot) => !isRunning(snapshot)).toSorted(laterFirst);
   const [last] = ended;
   if (last?.status.phase !== 'Failed') return undefined;
   // Failures at another destination say nothing about the current one.
-  const streakEnd = ended.findIndex((one) => one.status.phase !== 'Failed' || one.outdated === true);
+  const streakEnd = ended.findIndex((snapshot) => snapshot.status.phase !== 'Failed' || snapshot.outdated === true);
   const due = Math.max(takenAt(last), last.createdAt) + retryDelayMs(streakEnd === -1 ? ended.length : streakEnd);
   // The retry itself stays due until the status records it.
-  return snapshots.some((one) => isRunning(one) && one.name !== scheduledName(name, due)) ? undefined : due;
+  return snapshots.some((snapshot) => isRunning(snapshot) && snapshot.name !== scheduledName(name, due))
+    ? undefined
+    : due;
 };
 
 /** A recreated schedule has no status, so it continues from its predecessor's snapshots. */
 const lastBegun = ({ name, createdAt, status, snapshots }: ScheduleObserved): Instant | undefined => {
   if (status.lastScheduleTime !== undefined) return Date.parse(status.lastScheduleTime);
   const first = scheduledName(name, createdAt);
-  return snapshots.every((one) => one.name === first) ? undefined : Math.max(...snapshots.map((one) => one.createdAt));
+  return snapshots.every((snapshot) => snapshot.name === first)
+    ? undefined
+    : Math.max(...snapshots.map((snapshot) => snapshot.createdAt));
 };
 
 /** The scheduled time of the snapshot that is due now, if any. */
 const dueNow = (observed: ScheduleObserved): Instant | undefined => {
   const { times, now, spec, status, snapshots } = observed;
   if ('invalid' in times) return undefined;
-  const replaced = snapshots.find((one) => needsReplacement(one) && one.name === status.lastSnapshot);
+  const replaced = snapshots.find((snapshot) => needsReplacement(snapshot) && snapshot.name === status.lastSnapshot);
   // Names have a resolution of one second.
   if (replaced !== undefined) return replaced.createdAt + 1_000;
   const { last } = times;
@@ -241,7 +245,7 @@ const lastProofOf = ({ status, snapshots }: ScheduleObserved): LastProof | undef
 const shouldRequestProof = (observed: ScheduleObserved): boolean => {
   const every = observed.spec.proof?.every;
   if (every === undefined) return false;
-  const requested = observed.snapshots.filter((one) => one.proofRequest !== undefined).toSorted(laterFirst);
+  const requested = observed.snapshots.filter((snapshot) => snapshot.proofRequest !== undefined).toSorted(laterFirst);
   const last = lastProofOf(observed);
   // Keep requesting tests until one passes, because a blocked test shows nothing, and after a failed one the user needs
   // a known-good snapshot.
@@ -277,84 +281,133 @@ const findOtherHistory = (
     ? newest?.status.otherHistory
     : undefined;
 
-/** All problems with the backups, most severe first. */
-const findProblems = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): readonly ConditionValue[] => {
-  const { times, now, snapshots, spec, status } = observed;
-  const problems: ConditionValue[] = [];
-  const addProblem = (reason: Reason, message: string): void => {
-    problems.push({ status: 'False', reason, message });
-  };
+/** Returns the problems of one kind. `newest` is the last successful snapshot. */
+type HealthCheck = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined) => readonly ConditionValue[];
+
+const problem = (reason: Reason, message: string): readonly ConditionValue[] => [{ status: 'False', reason, message }];
+
+const describeProof = (proof: NonNullable<ReturnType<typeof lastProofOf>>): string =>
+  `${proof.snapshot}: ${proof.reason}: ${proof.message ?? ''}`;
+
+/** The snapshots that have been unable to start, or to start their restore test, for too long. The latest is first. */
+const blockedSnapshots = ({ snapshots, now }: ScheduleObserved): readonly ScheduledSnapshot[] =>
+  snapshots.filter((snapshot) => unhealthyAt(snapshot) <= now).toSorted(laterFirst);
+
+const latestEnded = ({ snapshots }: ScheduleObserved): ScheduledSnapshot | undefined =>
+  snapshots.filter((snapshot) => !isRunning(snapshot)).toSorted(laterFirst)[0];
+
+const isIdle = ({ spec, cluster }: ScheduleObserved): boolean => spec.suspend === true || cluster === 'paused';
+
+const failedProof: HealthCheck = (observed) => {
   const proof = lastProofOf(observed);
-  const found = `${proof?.snapshot}: ${proof?.reason}: ${proof?.message ?? ''}`;
-  if (proof?.result === 'Failed') addProblem('ProofFailed', found);
-
-  const blocked = snapshots.filter((one) => unhealthyAt(one) <= now).toSorted(laterFirst);
-  const blockedSnapshot = blocked.find(isRunning);
-  if (observed.rejection !== undefined) addProblem('BackupBlocked', observed.rejection);
-  else if (blockedSnapshot !== undefined)
-    addProblem('BackupBlocked', `${blockedSnapshot.name} cannot start: ${blockedCause(blockedSnapshot.status)}`);
-
-  const [latest] = snapshots.filter((one) => !isRunning(one)).toSorted(laterFirst);
-  if (latest?.status.phase === 'Failed') {
-    const cause = latest.status.conditions?.find(({ type }) => type === 'Ready');
-    addProblem('BackupFailed', `${latest.name}: ${cause?.reason ?? 'failed'}: ${cause?.message ?? ''}`);
-  }
-
-  const isIdle = spec.suspend === true || observed.cluster === 'paused';
-  // Report an invalid schedule here too, because without scheduled times the last snapshot would count as recent
-  // forever.
-  if (!isIdle && 'invalid' in times) addProblem('ScheduleInvalid', times.invalid);
-  if (newest === undefined) {
-    const [running] = snapshots.filter(isRunning).toSorted(laterFirst);
-    const progress = running?.status.conditions?.find(({ type }) => type === 'Ready');
-    // If the user has deleted all EtcdSnapshots, snapshots were still taken, so wait for the next one.
-    const none = latest === undefined && status.lastSuccessfulTime === undefined;
-    if (!isIdle && none && blockedSnapshot === undefined && now - observed.createdAt >= FIRST_SNAPSHOT_GRACE_MS) {
-      const detail = progress === undefined ? '' : `; ${running?.name}: ${progress.reason}: ${progress.message ?? ''}`;
-      addProblem('BackupPending', `no snapshot has been taken since ${time(observed.createdAt)}${detail}`);
-    }
-  } else if (!isIdle && !('invalid' in times) && times.before !== undefined && takenAt(newest) < times.before) {
-    addProblem(
-      'BackupOverdue',
-      `the last successful snapshot is ${newest.name}, taken at ${newest.status.completionTime}; at least two scheduled runs have been missed since`,
-    );
-  }
-
-  const blockedProof = blocked.find((one) => !isRunning(one));
-  if (blockedProof !== undefined)
-    addProblem(
-      'ProofBlocked',
-      `the restore test of ${blockedProof.name} cannot start: ${blockedCause(blockedProof.status)}`,
-    );
-  else if (proof?.result === 'Blocked') addProblem('ProofBlocked', found);
-  const since = status.snapshotsSinceProof ?? 0;
-  if (spec.proof !== undefined && since > PROOF_OVERDUE_FACTOR * spec.proof.every) {
-    const when =
-      proof === undefined ? 'none has finished yet' : `the last one tested ${proof.snapshot} at ${proof.time}`;
-    addProblem(
-      'ProofOverdue',
-      `the schedule requests a restore test for one in ${spec.proof.every} snapshots, but ${since} were started without one: ${when}`,
-    );
-  }
-  const { status: archive, conditions = [] } = observed.archive ?? {};
-  if (archive !== undefined && newest !== undefined && isBeforeLoss(observed, newest))
-    addProblem('ArchiveDamaged', describeLoss(archive));
-  // A missing key lasts until its backups expire, so it must not hide a later failure.
-  problems.push(
-    ...[...conditions, keysCondition(keyNeeds(observed)) ?? []].flat().filter((one) => one.status === 'False'),
-  );
-  const other = findOtherHistory(observed, newest);
-  if (other !== undefined) {
-    addProblem(
-      'BackupExists',
-      `the destination also holds the data of cluster ${other.clusterID} up to revision ${other.revision} (${other.time}), which this cluster does not have. Run "kubectl etcd restore ${spec.clusterRef.name} -n ${observed.namespace}" to list and restore it, or set spec.backup.ifExists to Ignore to give it up`,
-    );
-  }
-  return problems;
+  return proof?.result === 'Failed' ? problem('ProofFailed', describeProof(proof)) : [];
 };
 
+const blockedBackup: HealthCheck = (observed) => {
+  if (observed.rejection !== undefined) return problem('BackupBlocked', observed.rejection);
+  const blocked = blockedSnapshots(observed).find(isRunning);
+  if (blocked === undefined) return [];
+  return problem('BackupBlocked', `${blocked.name} cannot start: ${blockedCause(blocked.status)}`);
+};
+
+const failedBackup: HealthCheck = (observed) => {
+  const latest = latestEnded(observed);
+  if (latest?.status.phase !== 'Failed') return [];
+  const cause = latest.status.conditions?.find(({ type }) => type === 'Ready');
+  return problem('BackupFailed', `${latest.name}: ${cause?.reason ?? 'failed'}: ${cause?.message ?? ''}`);
+};
+
+/** Without scheduled times, the last snapshot would otherwise count as recent forever. */
+const invalidSchedule: HealthCheck = (observed) =>
+  !isIdle(observed) && 'invalid' in observed.times ? problem('ScheduleInvalid', observed.times.invalid) : [];
+
+const missingFirstBackup: HealthCheck = (observed) => {
+  const { now, createdAt, snapshots, status } = observed;
+  // If the user has deleted all EtcdSnapshots, snapshots were still taken, so wait for the next one.
+  if (latestEnded(observed) !== undefined || status.lastSuccessfulTime !== undefined) return [];
+  if (isIdle(observed) || blockedSnapshots(observed).some(isRunning)) return [];
+  const [running] = snapshots.filter(isRunning).toSorted(laterFirst);
+  const progress = running?.status.conditions?.find(({ type }) => type === 'Ready');
+  const detail = progress === undefined ? '' : `; ${running?.name}: ${progress.reason}: ${progress.message ?? ''}`;
+  return now - createdAt >= FIRST_SNAPSHOT_GRACE_MS
+    ? problem('BackupPending', `no snapshot has been taken since ${time(createdAt)}${detail}`)
+    : [];
+};
+
+const overdueBackup: HealthCheck = (observed, newest) => {
+  const { times } = observed;
+  if (newest === undefined || isIdle(observed) || 'invalid' in times) return [];
+  return times.before !== undefined && takenAt(newest) < times.before
+    ? problem(
+        'BackupOverdue',
+        `the last successful snapshot is ${newest.name}, taken at ${newest.status.completionTime}; at least two scheduled runs have been missed since`,
+      )
+    : [];
+};
+
+const blockedProof: HealthCheck = (observed) => {
+  const blocked = blockedSnapshots(observed).find((snapshot) => !isRunning(snapshot));
+  if (blocked !== undefined)
+    return problem('ProofBlocked', `the restore test of ${blocked.name} cannot start: ${blockedCause(blocked.status)}`);
+  const proof = lastProofOf(observed);
+  return proof?.result === 'Blocked' ? problem('ProofBlocked', describeProof(proof)) : [];
+};
+
+const overdueProof: HealthCheck = (observed) => {
+  const { spec, status } = observed;
+  const since = status.snapshotsSinceProof ?? 0;
+  if (spec.proof === undefined || since <= PROOF_OVERDUE_FACTOR * spec.proof.every) return [];
+  const proof = lastProofOf(observed);
+  const when = proof === undefined ? 'none has finished yet' : `the last one tested ${proof.snapshot} at ${proof.time}`;
+  return problem(
+    'ProofOverdue',
+    `the schedule requests a restore test for one in ${spec.proof.every} snapshots, but ${since} were started without one: ${when}`,
+  );
+};
+
+const damagedArchive: HealthCheck = (observed, newest) => {
+  const archive = observed.archive?.status;
+  return archive !== undefined && newest !== undefined && isBeforeLoss(observed, newest)
+    ? problem('ArchiveDamaged', describeLoss(archive))
+    : [];
+};
+
+const unhealthyArchive: HealthCheck = ({ archive }) =>
+  (archive?.conditions ?? []).filter(({ status }) => status === 'False');
+
+const missingKeys: HealthCheck = (observed) => {
+  const condition = keysCondition(keyNeeds(observed));
+  return condition?.status === 'False' ? [condition] : [];
+};
+
+const otherClusterData: HealthCheck = (observed, newest) => {
+  const other = findOtherHistory(observed, newest);
+  if (other === undefined) return [];
+  return problem(
+    'BackupExists',
+    `the destination also holds the data of cluster ${other.clusterID} up to revision ${other.revision} (${other.time}), which this cluster does not have. Run "kubectl etcd restore ${observed.spec.clusterRef.name} -n ${observed.namespace}" to list and restore it, or set spec.backup.ifExists to Ignore to give it up`,
+  );
+};
+
+/** The most severe first. */
+const HEALTH_CHECKS: readonly HealthCheck[] = [
+  failedProof,
+  blockedBackup,
+  failedBackup,
+  invalidSchedule,
+  missingFirstBackup,
+  overdueBackup,
+  blockedProof,
+  overdueProof,
+  damagedArchive,
+  unhealthyArchive,
+  // A missing key lasts until its backups expire, so it must not hide a later failure.
+  missingKeys,
+  otherClusterData,
+];
+
 const healthCondition = (observed: ScheduleObserved, newest: ScheduledSnapshot | undefined): ConditionValue => {
-  const [worst, ...others] = findProblems(observed, newest);
+  const [worst, ...others] = HEALTH_CHECKS.flatMap((check) => check(observed, newest));
   if (worst !== undefined) {
     const more = others.map(({ reason, message }) => `${reason}: ${message}`);
     return { ...worst, message: [worst.message, ...more].join('; also ') };
@@ -478,13 +531,14 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
   if (observed.deleting) return { step: { do: 'Wait', recheckMs: undefined }, status: undefined };
 
   const failures = snapshots.filter(({ status }) => status.phase === 'Failed').toSorted(laterFirst);
-  const isReplaced = (one: ScheduledSnapshot): boolean =>
-    needsReplacement(one) &&
-    one.name !== observed.status.lastSnapshot &&
-    snapshots.some(({ createdAt }) => createdAt > one.createdAt);
+  const isReplaced = (snapshot: ScheduledSnapshot): boolean =>
+    needsReplacement(snapshot) &&
+    snapshot.name !== observed.status.lastSnapshot &&
+    snapshots.some(({ createdAt }) => createdAt > snapshot.createdAt);
   const gone = [
     ...snapshots.filter(
-      (one) => removed.includes(one.name) || failures.indexOf(one) >= FAILURES_KEPT || isReplaced(one),
+      (snapshot) =>
+        removed.includes(snapshot.name) || failures.indexOf(snapshot) >= FAILURES_KEPT || isReplaced(snapshot),
     ),
     ...copies.filter(({ name }) => removed.includes(name)),
   ].filter(({ deleting }) => !deleting);
@@ -518,11 +572,11 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
   if (due === undefined) return retest !== undefined && retest.due <= now ? { ...idle, step: retest.step } : idle;
   const name = scheduledName(observed.name, due);
   // An earlier reconcile created this snapshot but failed to record it.
-  if ([...snapshots, ...copies].some((one) => one.name === name))
+  if ([...snapshots, ...copies].some((snapshot) => snapshot.name === name))
     return { step: idle.step, status: buildStatus(observed, due, name) };
   // The cluster is not serving. The snapshot stays due until the starting deadline has passed.
   if (observed.cluster === 'silent') return { ...idle, step: { do: 'Wait', recheckMs: BUSY_MS } };
-  const busy = snapshots.some((one) => isRunning(one) && !needsReplacement(one));
+  const busy = snapshots.some((snapshot) => isRunning(snapshot) && !needsReplacement(snapshot));
   if (observed.rejection !== undefined || (busy && spec.concurrencyPolicy !== 'Allow'))
     return { ...idle, step: { do: 'Wait', recheckMs: BUSY_MS } };
   return { step: { do: 'Begin', name, due, prove: shouldRequestProof(observed) }, status: undefined };

@@ -17,7 +17,7 @@ type Stored = {
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const range = ({ key, rangeEnd }: EtcdPermission): string => `${text(key)} ${text(rangeEnd)}`;
 const describeAll = (all: readonly EtcdPermission[] = []): string[] =>
-  all.map((one) => `${one.access} ${range(one)}`).sort();
+  all.map((permission) => `${permission.access} ${range(permission)}`).sort();
 
 /** Runs up to `limit` steps as a new process would, and returns the writes. The writes follow etcd's auth store. */
 const run = (stored: Stored, wanted: WantedAccount | undefined, limit = 100): string[] => {
@@ -41,12 +41,15 @@ const run = (stored: Stored, wanted: WantedAccount | undefined, limit = 100): st
     if (step.do === 'DeleteUser') stored.user = undefined;
     if (step.do === 'SetPassword' && user?.password !== undefined) user.password = password;
     if (step.do === 'GrantRole') user?.roles.push(ROLE);
-    if (step.do === 'RevokeRole' && user !== undefined) user.roles = user.roles.filter((one) => one !== step.role);
-    if (step.do === 'RevokePermission') stored.role = role.filter((one) => range(one) !== range(step.permission));
+    if (step.do === 'RevokeRole' && user !== undefined) user.roles = user.roles.filter((name) => name !== step.role);
+    if (step.do === 'RevokePermission')
+      stored.role = role.filter((permission) => range(permission) !== range(step.permission));
     if (step.do === 'GrantPermission') {
       const first = role.find(({ key }) => text(key) === text(step.permission.key));
       const replaces = first !== undefined && range(first) === range(step.permission);
-      stored.role = replaces ? role.map((one) => (one === first ? step.permission : one)) : [...role, step.permission];
+      stored.role = replaces
+        ? role.map((permission) => (permission === first ? step.permission : permission))
+        : [...role, step.permission];
     }
     writes.push(step.do);
     account = afterWrite(owner, account, step);
@@ -72,7 +75,7 @@ const anyStored = fc.record({
 });
 const anyWanted = fc.record({
   permissions: fc.uniqueArray(fc.record({ prefix, access: fc.constantFrom('Read', 'ReadWrite') }), {
-    selector: (one) => one.prefix,
+    selector: (permission) => permission.prefix,
   }),
   credentials: fc.record({ password }),
 });
@@ -86,7 +89,10 @@ test("any account of the operator's becomes as wanted despite a crash, and then 
       if (isForeign) return assert.deepEqual(writes, []);
       assert.deepEqual(stored.user, wanted && { password: wanted.credentials.password, roles: [ROLE] });
       assert.equal(stored.role === undefined, wanted === undefined);
-      const permissions = wanted?.permissions.map((one) => ({ ...prefixRange(one.prefix), access: one.access }));
+      const permissions = wanted?.permissions.map((permission) => ({
+        ...prefixRange(permission.prefix),
+        access: permission.access,
+      }));
       assert.deepEqual(describeAll(stored.role), describeAll(permissions));
       assert.deepEqual(run(stored, wanted), []);
     }),

@@ -82,11 +82,12 @@ const nextPermissionStep = (
   for (const permission of wanted) {
     const [first, second] = present.filter(({ key }) => sameBytes(key, permission.key));
     // etcd updates only the first entry with a given start key, and adds a duplicate if that one ends elsewhere.
-    const conflicting = [first, second].find((one) => one !== undefined && !sameRange(one, permission)) ?? second;
+    const conflicting =
+      [first, second].find((granted) => granted !== undefined && !sameRange(granted, permission)) ?? second;
     if (conflicting !== undefined) return { do: 'RevokePermission', permission: conflicting };
     if (first?.access !== permission.access) return { do: 'GrantPermission', permission };
   }
-  const extra = present.find((one) => !wanted.some((permission) => sameRange(one, permission)));
+  const extra = present.find((granted) => !wanted.some((permission) => sameRange(granted, permission)));
   return extra === undefined ? undefined : { do: 'RevokePermission', permission: extra };
 };
 
@@ -102,7 +103,7 @@ export const nextAccountStep = (
   if (hasUser && roles === undefined) return { do: 'ReadUser' };
   if (permissions === undefined) return { do: 'ReadRole' };
   const role = etcdRoleName(owner);
-  const other = roles?.find((one) => one !== role);
+  const other = roles?.find((name) => name !== role);
   if (other !== undefined) return { do: 'RevokeRole', role: other };
   return (
     // The password comes first, so that whoever knows an earlier one does not receive the new permissions.
@@ -129,7 +130,7 @@ export const afterWrite = (owner: NamespacedName, account: Account, write: Accou
       return { ...account, roles: roles.filter((role) => role !== write.role) };
     case 'GrantPermission':
     case 'RevokePermission': {
-      const others = permissions.filter((one) => !sameRange(one, write.permission));
+      const others = permissions.filter((granted) => !sameRange(granted, write.permission));
       return { ...account, permissions: write.do === 'GrantPermission' ? [...others, write.permission] : others };
     }
     case 'DeleteRole':

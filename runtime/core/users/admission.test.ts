@@ -81,7 +81,7 @@ test('whatever is accepted or kept gives access only to keys that a rule allows'
   const permission = fc.record({ prefix: path, access: fc.constantFrom('Read' as const, 'ReadWrite' as const) });
   const permissions = fc.array(permission, { maxLength: 3 });
   const permits = (all: readonly Permission[], key: string, access: string): boolean =>
-    all.some((one) => key.startsWith(one.prefix) && one.access.includes(access));
+    all.some((permission) => key.startsWith(permission.prefix) && permission.access.includes(access));
   fc.assert(
     fc.property(permissions, permissions, permissions, path, (rules, requested, grants, key) => {
       const allowUsers = rules.map(({ prefix, access }) => ({

@@ -51,9 +51,9 @@ const allowedPermissions = (
 
 /** Reduces a permission to the access that is allowed for its prefix. Undefined if there is none. */
 const limitTo = (allowed: readonly Permission[], { prefix, access }: Permission): Permission | undefined => {
-  const covering = allowed.filter((one) => prefix.startsWith(one.prefix));
+  const covering = allowed.filter((permission) => prefix.startsWith(permission.prefix));
   if (covering.length === 0) return undefined;
-  return { prefix, access: covering.some((one) => one.access === 'ReadWrite') ? access : 'Read' };
+  return { prefix, access: covering.some((permission) => permission.access === 'ReadWrite') ? access : 'Read' };
 };
 
 const refusePermissions = (user: User, allowed: readonly Permission[]): Cause | undefined => {

@@ -64,7 +64,9 @@ export const matchesRequest = (stored: Certificate, wanted: ReturnType<typeof us
   const fields = [...Object.keys(spec), 'commonName', 'duration', 'renewBefore'];
   return (
     fields.every((field) => sortedJson(stored.spec?.[field] ?? null) === sortedJson(spec[field] ?? null)) &&
-    wanted.metadata.ownerReferences.every(({ uid }) => stored.metadata?.ownerReferences?.some((one) => one.uid === uid))
+    wanted.metadata.ownerReferences.every(({ uid }) =>
+      stored.metadata?.ownerReferences?.some((owner) => owner.uid === uid),
+    )
   );
 };
 

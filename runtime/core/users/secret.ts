@@ -94,7 +94,9 @@ const standardData = (user: User, { host, ca, password, certificate }: SecretCon
 const additionalKeysIn = ({ data = {} }: Secret): StringMap =>
   Object.fromEntries(
     Object.entries(data).flatMap(([key, value]) => {
-      const source = STANDARD_KEYS.includes(key) ? undefined : STANDARD_KEYS.find((one) => data[one] === value);
+      const source = STANDARD_KEYS.includes(key)
+        ? undefined
+        : STANDARD_KEYS.find((standard) => data[standard] === value);
       return source === undefined ? [] : [[key, source]];
     }),
   );

@@ -29,7 +29,7 @@ export const GRACE_MS = 60_000;
 export const ACCEPTED: ConditionValue = { status: 'True', reason: 'Accepted', message: 'the cluster allows the spec' };
 
 export const userCondition = (status: EtcdUserStatus | undefined, type: 'Ready' | 'Accepted'): Condition | undefined =>
-  status?.conditions?.find((one) => one.type === type);
+  status?.conditions?.find((condition) => condition.type === type);
 
 export const isSpecReported = ({ metadata, status }: User): boolean =>
   status !== undefined && status.observedGeneration === (metadata.generation ?? 0);
