@@ -20,9 +20,9 @@ import { down, up } from '../cluster/lifecycle.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { allKinds, reconnect, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
 
-export const RELEASE_BEFORE = 'e10f4c68';
+export const RELEASE_BEFORE = '6aaa7b0c';
 /** The commits of the releases that have a Helm chart. Add each new one (docs/design/packaging.md#upgrade-tests). */
-export const CHART_RELEASES = ['2a6264e', 'cf96cb24', RELEASE_BEFORE];
+export const CHART_RELEASES = ['2a6264e', 'cf96cb24', 'e10f4c68', RELEASE_BEFORE];
 /** This release has no Helm chart, and its members use the oldest Pod template. */
 export const FIRST_RELEASE = 'eefc313';
 

@@ -29,7 +29,7 @@ const hashed = ({ spec: { template, options, version, tls } }: EtcdMember): obje
 const restartHashes = (objects: Composed): string[] => membersIn(objects).map(({ spec }) => restartHash(spec));
 
 test('the frozen releases exist', () => {
-  for (const commit of ['eefc313', '2a6264e', 'cf96cb2', 'e10f4c6'])
+  for (const commit of ['eefc313', '2a6264e', 'cf96cb2', 'e10f4c6', '6aaa7b0'])
     assert.ok(files.includes(`${commit}.jsonl`), commit);
 });
 
