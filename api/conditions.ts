@@ -13,7 +13,7 @@ const PROJECTED = {
   Degraded:
     'A member has a problem, the cluster is at risk, or the restore of a new cluster is failing. Planned changes leave it False, so it is suitable for alerts. The message names the member and the cause.',
   Stalled:
-    'The operator cannot continue until you intervene. The message explains what to do. Ready stays True if the members are not affected.',
+    'The operator cannot continue until you intervene. The message explains what to do. Ready is False meanwhile, and Available shows whether clients are served.',
 } as const;
 
 const READY =

@@ -7,8 +7,10 @@
 import type { Container, PodSpec, PodTemplateSpec, SecurityContext } from 'kubernetes-types/core/v1.js';
 import { isForeignMember } from './foreign-member.ts';
 import type { EtcdMember, EtcdMemberSpec, EtcdMemberTemplate } from './generated/etcdmember.gen.ts';
+import type { EtcdQuorum } from './generated/etcdquorum.gen.ts';
 import { GROUP, LABELS, NON_ROOT_ID } from './names.ts';
 import { matchesSelector, toRequirements } from './selectors.ts';
+import { withServedSettings } from './served-settings.ts';
 import { equalJson } from './util/equal-json.ts';
 import { omitUndefined } from './util/omit-undefined.ts';
 
@@ -17,9 +19,19 @@ type StringMap = Readonly<Record<string, string>>;
 /** The part of an EtcdMember's spec that helper Pods are derived from. */
 export type HelperSource = Pick<EtcdMemberSpec, 'template' | 'helperPods' | 'helperTemplate'>;
 
-/** The spec of any member of the cluster, since they differ only in their names. */
-export const helperSource = (cluster: string, members: readonly EtcdMember[]): EtcdMemberSpec | undefined =>
-  members.find((member) => member.spec.clusterName === cluster && !isForeignMember(member))?.spec;
+/**
+ * The spec of any member of the cluster, since they differ only in their names. It has the settings with which the
+ * members last served, because a backup must not depend on a change that may never work.
+ */
+export const helperSource = (
+  cluster: string,
+  members: readonly EtcdMember[],
+  quorum: Pick<EtcdQuorum, 'status'> | undefined,
+): EtcdMemberSpec | undefined => {
+  const spec = members.find((member) => member.spec.clusterName === cluster && !isForeignMember(member))?.spec;
+  const served = quorum?.status?.servedSettings;
+  return spec === undefined || served === undefined ? spec : withServedSettings(spec, served);
+};
 
 /**
  * The fields that helper Pods inherit from members and that policies can patch. Sidecars would keep a Pod running, a

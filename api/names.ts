@@ -289,7 +289,7 @@ export const managedCASecretName: typeof managedCAName = (cluster, role) => `${m
 export const generatedRootSecretName = (cluster: string): string => `${cluster}-generated-root`;
 
 /** The credentials that the controller copies into its own Secrets. See {@link inUseSecretName}. */
-export type InUsePurpose = CertificatePurpose | 'root' | 'store';
+export type InUsePurpose = CertificatePurpose | 'root' | 'store' | 'jwt';
 
 /**
  * Type of the controller's own Secrets (see {@link inUseSecretName}). A Secret's type is immutable, so a user's Secret can

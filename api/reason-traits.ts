@@ -339,5 +339,5 @@ const traitsByReason: ReadonlyMap<string, readonly Trait[]> = new Map(Object.ent
 /** A reason that this version does not know, such as Crossplane's or a later release's, has no traits. */
 export const hasTrait = (reason: string, trait: Trait): boolean => traitsByReason.get(reason)?.includes(trait) === true;
 
-export const reasonsWith = (trait: Trait): Reason[] =>
-  (Object.keys(TRAITS) as Reason[]).filter((reason) => hasTrait(reason, trait));
+export const reasonsWith = <T extends Trait>(trait: T): ReasonWith<T>[] =>
+  Object.keys(TRAITS).filter((reason) => hasTrait(reason, trait)) as ReasonWith<T>[];

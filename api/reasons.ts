@@ -146,7 +146,8 @@ export const REASONS = {
     'etcd requires authentication, but the spec does not enable it. Set auth.enabled and reference the Secret with the root password.',
   AuthCredentialsRejected:
     'etcd rejects the root password in the Secret and every previous one that the operator has. Put the password that etcd accepts in the Secret; for restored data, that is the one in use when the snapshot was taken. Once the operator can authenticate, you can change it again.',
-  KeyMismatch: 'The certificate and private key in the Secret do not match. Replace them with a matching pair.',
+  KeyMismatch:
+    'The private key in the Secret does not fit its use. For TLS, supply a certificate and key that match. For auth.jwt, supply an unencrypted private key in PEM format, of the type that signMethod needs.',
   CaMismatch: 'The certificate is not signed by any CA in ca.crt. Correct ca.crt, or reissue the certificate.',
   CaChanging:
     'A CA rotation is in progress: members first trust both CAs, then present the new certificate, and finally stop trusting the old CA. Wait for this to finish.',
@@ -213,11 +214,11 @@ export const REASONS = {
   ImagePullFailed:
     'The kubelet cannot pull the image. Check version, image.repository and imagePullSecrets in the spec.',
   PodRefused:
-    'A ResourceQuota, LimitRange, admission webhook or policy rejected the Pod or volume. See the message for details.',
+    'The API server rejected a Pod or volume, because of an invalid value such as a label or annotation, or because of a ResourceQuota, LimitRange, admission webhook or policy. Correct what the message names.',
   ReadFailed:
     'The operator cannot read an object from the API server, and changes nothing until it can. See the message for details.',
   WriteRefused:
-    'The API server rejected a write from the operator, which may lack a permission. See the message for details.',
+    'The API server rejected a write from the operator, because of an invalid value, an admission webhook or policy, or a missing permission. See the message for details.',
   NodeLost:
     'The node of this member, or of the volume being seeded for it, is unavailable. Bring the node back, and delete its Node object only if the machine is permanently off.',
   ContainerNotCreated: "The kubelet cannot create the container. See the message and the Pod's Events for the cause.",

@@ -9,12 +9,18 @@ const PROSE_FIELDS: ReadonlySet<string> = new Set([
   ...['seen', 'next', 'description', 'lost', 'removed', 'violations', 'waiting', 'audited'],
 ]);
 
+/** Pods are created from this field, and their annotations may have any of the names above. */
+const TEMPLATE_FIELD = 'servedSettings';
+
 const clean = (value: unknown, isProse: boolean): unknown => {
   if (typeof value === 'string') return isProse ? withoutControls(value) : value;
   if (Array.isArray(value)) return value.map((item) => clean(item, isProse));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
-    Object.entries(value).map(([key, field]) => [key, clean(field, isProse || PROSE_FIELDS.has(key))]),
+    Object.entries(value).map(([key, field]) => [
+      key,
+      key === TEMPLATE_FIELD ? field : clean(field, isProse || PROSE_FIELDS.has(key)),
+    ]),
   );
 };
 

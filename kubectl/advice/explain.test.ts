@@ -1,10 +1,12 @@
 /** Runs the real controller against a fake cluster, so that changes to the status it writes are caught here. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { resources } from '../../runtime/ports/kube.ts';
 import { createHarness, type Harness } from '../../test/controllers/harness.ts';
 import { bootstrappedWithTls } from '../../test/controllers/security/tls-secrets.ts';
+import { StatusError } from '../../test/fakes/fake-kube-store.ts';
 import { readCluster } from '../cli/read.ts';
 import { known, type ObservedCauses } from '../cluster/observed.ts';
 import type { Kubectl } from './actions.ts';
@@ -140,6 +142,22 @@ describe('explain', () => {
     assert.equal(found.waitsFor?.reason, 'Unschedulable');
     assert.deepEqual(commands(found), ['kubectl edit etcdcluster demo -n team-a']);
     assert.match(found.actions[0]?.purpose ?? '', /^undo/);
+    harness.close();
+  });
+
+  it('names the refusal, and suggests no recovery, while the API server refuses the Pods of all members', async () => {
+    const harness = await bootstrapped();
+    const lost = harness.pods.map(({ metadata }) => metadata);
+    for (const { name } of lost) harness.remove(resources.pods, name);
+    harness.store.setAdmission(({ kind, metadata }) => {
+      if (kind === 'Pod' && !lost.some(({ uid }) => uid === metadata.uid))
+        throw new StatusError(403, 'Forbidden', 'exceeded quota: none');
+    });
+    await harness.advance(300_000);
+    const found = await explain(harness);
+    assert.deepEqual([found.state, found.waitsFor?.reason], ['NotServing', 'PodRefused']);
+    assert.match(explanationText(page, found), /exceeded quota: none/);
+    assert.doesNotMatch(commands(found).join('\n'), /recover/);
     harness.close();
   });
 

@@ -302,11 +302,15 @@ const GROUPS = [
   { reasons: ['ImagePullFailed'], suggest: combine(fixImage, describePod), page: `${PODS}#the-image-cannot-be-pulled` },
   {
     reasons: ['PodRefused'],
-    suggest: (_, kubectl) => [
-      { purpose: 'check whether a ResourceQuota is exhausted', command: kubectl('describe resourcequotas') },
-      { purpose: "check the namespace's per-Pod limits", command: kubectl('describe limitranges') },
+    suggest: (subject, kubectl) => [
+      ...editField('it', 'if the message names a label, an annotation, a limit or another setting, correct or add')(
+        subject,
+        kubectl,
+      ),
+      { purpose: 'if it names a quota, check what is exhausted', command: kubectl('describe resourcequotas') },
+      { purpose: "if it names a limit, check the namespace's LimitRanges", command: kubectl('describe limitranges') },
     ],
-    page: `${SCALING}#checks-before-a-member-stops`,
+    page: `${PODS}#the-pod-is-refused`,
   },
   { reasons: ['QuorumOnOneNode', 'QuorumInOneZone'], suggest: moveMember, page: 'docs/guides/placement.md' },
   {

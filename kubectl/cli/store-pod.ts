@@ -1,7 +1,9 @@
 /** The flags and the placement of the temporary Pods that read from a backup store. */
+
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { proxyUrlProblem } from '../../api/backup/proxy-url.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshotSpec, EtcdSnapshotStoreProxy } from '../../api/generated/etcdsnapshot.gen.ts';
 import { type HelperSource, helperSource } from '../../api/helper-pod.ts';
 import { LABELS } from '../../api/names.ts';
@@ -74,7 +76,12 @@ export const buildStorePod = async (
   const connection = await ctx.connect();
   const { kube, namespace, kubectl } = connection;
   const reader = createReader(connection, ctx);
-  const [members, listed] = await Promise.all([
+  const [quorum, members, listed] = await Promise.all([
+    tryRead(
+      'the EtcdQuorum',
+      'get etcdquorums',
+      kube.get({ resource: resources.etcdquorums as Resource<EtcdQuorum>, namespace, name: cluster }, reader),
+    ),
     readAll(reader, resources.etcdmembers as Resource<EtcdMember>, namespace),
     // Without a selector, because the archiver of another cluster may hold the same volume.
     tryRead('the Pods', 'list pods', kube.list(resources.pods, { namespace, ...reader })),
@@ -88,7 +95,7 @@ export const buildStorePod = async (
     storeProxy: selectProxy(storeProxy, options.storeProxy as string | undefined),
     nodeName: destination.pvc && (await findVolumeNode(reader, namespace, destination.pvc.claimName, pods)),
   };
-  const pod = build(settings, helperSource(cluster, members));
+  const pod = build(settings, helperSource(cluster, members, ifKnown(quorum)));
   if (settings.image === '') {
     throw new CommandError(
       `The operator image is not recorded for this backup. Specify it with --image. To find it: ${kubectl(`get deployment/${RUNTIME} -o wide`, SYSTEM_NAMESPACE)}`,

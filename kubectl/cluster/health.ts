@@ -288,12 +288,16 @@ const isDeleted = ({ etcdCluster, quorum }: HealthInput, conditions: Conditions)
 
 /**
  * During quorum loss, `Stalled` may describe a single member whose problem would be repaired automatically if there
- * were quorum. `Available` describes the quorum loss and the recovery options, so it is preferred.
+ * were quorum. `Available` describes the quorum loss and the recovery options, so it is preferred. A step that the
+ * API server refuses, such as creating the members' Pods, comes first, because a recovery would be refused too.
  */
 const stalledCause = ({ etcdCluster, quorum }: HealthInput, conditions: Conditions, stalled: Condition): Cause => {
   const available = conditions.get('Available');
+  const isRefusal = quorum?.status?.conditions?.some(
+    ({ type, reason }) => type === 'Synced' && reason === stalled.reason,
+  );
   const isLost = (quorum?.status ?? etcdCluster?.status)?.phase === 'QuorumLost' && available?.status === 'False';
-  return causeOf(isLost && available.message !== stalled.message ? available : stalled);
+  return causeOf(isLost && available.message !== stalled.message && !isRefusal ? available : stalled);
 };
 
 const assess = (input: HealthInput, conditions: Conditions, serving: boolean | undefined): Assessment => {

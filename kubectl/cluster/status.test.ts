@@ -86,7 +86,7 @@ describe('the state of a cluster', () => {
   });
 
   it('is Deleting while its namespace is being deleted, although the EtcdCluster has no deletion timestamp', async () => {
-    const rules = PHASES.flatMap((phase) => phase.rules.map(([name]) => name));
+    const rules = PHASES.flatMap((phase) => phase.rules.map(({ name }) => name));
     const rule = 'deleteCluster';
     assert.ok(rules.includes(rule), 'the planner still has a rule with this name');
     const observed = await loadGoldenCase('quorum-lost');

@@ -1,13 +1,14 @@
 /** Computes the state of a cluster after a step has succeeded. A membership change is applied as a single step. */
+
 import { incarnationName } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { known } from '../../runtime/core/cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedPod } from '../../runtime/core/cluster/observed.ts';
-import type { Trial } from '../../runtime/core/cluster/settings.ts';
 import { classify } from '../../runtime/core/cluster/state.ts';
 import type { BeginOperation, Step } from '../../runtime/core/cluster/steps.ts';
 import { emptiedStatus } from '../../runtime/core/members/end-operation.ts';
 import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
+import type { Trial } from '../../runtime/core/rollout/state/rollout.ts';
 import type { EtcdMember, EtcdMemberStatus } from '../../runtime/ports/etcd.ts';
 import { memberListEntry, servingPod, simulatedMemberID, volumeFor, withAllServing } from './cluster-copy.ts';
 

@@ -135,7 +135,11 @@ export type TlsCheck = {
 
 export type EtcdClientFactory = {
   /** Loads the cluster's Secrets. Must be called at the start of every reconcile. */
-  prepare(cluster: ClusterName, quorum: QuorumConfig | undefined): Promise<readonly ObservedCertificate[]>;
+  prepare(
+    cluster: ClusterName,
+    quorum: QuorumConfig | undefined,
+    alsoWatch?: readonly string[],
+  ): Promise<readonly ObservedCertificate[]>;
   /**
    * Switches new clients to the next credentials after a member has rejected those at index `loginNumber`. Returns
    * false if none are left.

@@ -5,6 +5,7 @@ import type { Decision } from '../core/plan.ts';
 import { fetchCertificates, useCertificate } from './certificates/ca-change.ts';
 import { deleteCopiedSecrets } from './certificates/copied-secrets.ts';
 import { changePassword, disableAuth, enableAuth, keepPassword, recordAuth } from './certificates/passwords.ts';
+import { writeSigningKeys } from './certificates/signing-keys.ts';
 import type { ControllerContext } from './context.ts';
 import { defragmentOnRequest, recordDefrag } from './defragmentation/member.ts';
 import { setBudget } from './disruption-budget.ts';
@@ -61,7 +62,7 @@ import { seed } from './restore/seed.ts';
 import { beginTakeover } from './takeover/begin.ts';
 import { snapshotOldMembers } from './takeover/first-snapshot.ts';
 import { scaleDownStatefulSet } from './takeover/stateful-set.ts';
-import { checkImage, recordTrial } from './updates/trial.ts';
+import { checkImage, recordTrial } from './updates/canary.ts';
 import {
   downgrade,
   growVolumes,
@@ -103,6 +104,7 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
   AddLearner: addLearner,
   MakeVolumeEarly: provisionVolumeEarly,
   DeleteEarly: deleteEarly,
+  DeleteHelperPods: (stepCtx, { pods }) => deleteEarly(stepCtx, { do: 'DeleteEarly', pods, volumes: [] }),
   Promote: promote,
   MoveLeader: moveLeader,
   RemoveMember: removeMember,
@@ -161,6 +163,7 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
   RecordAuth: recordAuth,
   UseCertificate: useCertificate,
   FetchCertificates: fetchCertificates,
+  CopySigningKeys: writeSigningKeys,
   DeleteCopiedSecrets: deleteCopiedSecrets,
 
   BeginTakeover: beginTakeover,

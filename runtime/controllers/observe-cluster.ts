@@ -3,7 +3,7 @@
  * date comes directly from the API server or etcd.
  */
 
-import { LABELS } from '../../api/names.ts';
+import { inUseSecretName, LABELS } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { needsPresentedCertificates } from '../core/certificates/ca-change.ts';
 import { knownOr } from '../core/cluster/fact.ts';
@@ -15,6 +15,7 @@ import { withTimeout } from '../ports/clock.ts';
 import { observeSecretsOrigin } from './certificates/copied-secrets.ts';
 import { observedAuth, servingVoters } from './certificates/observed-auth.ts';
 import { withPresentedCertificates } from './certificates/presented-certificates.ts';
+import { observeSigningKeys, wantedSigningKeys } from './certificates/signing-keys.ts';
 import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoint } from './context.ts';
 import { observedDefrags } from './defragmentation/observe.ts';
 import { observeSearchPods } from './lineage/search-pod.ts';
@@ -110,7 +111,9 @@ export const observe = async (ctx: ControllerContext, cluster: ClusterName, sign
 
 const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, signal: AbortSignal): Promise<Observed> => {
   const quorum = observedQuorum(ctx, cluster);
-  const certificates = await ctx.clientFactory.prepare(cluster, quorum);
+  const keys = wantedSigningKeys(ctx, cluster, quorum);
+  const keySecrets = keys.flatMap(({ secretName }) => [secretName, inUseSecretName(cluster.name, 'jwt')]);
+  const certificates = await ctx.clientFactory.prepare(cluster, quorum, keySecrets);
   const secretsCopiedFrom = observeSecretsOrigin(ctx, cluster, quorum);
   const oldEndpoints = await listOldEndpoints(ctx, cluster, quorum, signal);
   const [{ pods, members, early }, takeover] = await Promise.all([
@@ -147,6 +150,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     budget,
     ...(certificates.length === 0 ? {} : { certificates }),
     ...omitUndefined({ budgetTaken, auth, retained, previousVolumes, hasLocalVolume, history, secretsCopiedFrom }),
+    ...omitUndefined({ signingKeys: observeSigningKeys(ctx, cluster, keys) }),
     ...takeover,
     membership,
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),

@@ -4,14 +4,18 @@
  */
 
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.js';
-import { RETRY_MS, wait } from '../core/cluster/rule.ts';
-import { hasSettingsOf } from '../core/cluster/settings.ts';
-import { isAction } from '../core/cluster/steps.ts';
+import { wait } from '../core/cluster/hold.ts';
+import type { Observed } from '../core/cluster/observed.ts';
+import { RETRY_MS } from '../core/cluster/rule.ts';
+import type { Step } from '../core/cluster/steps.ts';
+import { isAction, isHold } from '../core/cluster/steps.ts';
+import type { Attempts } from '../core/evaluate.ts';
+import { findViolation } from '../core/invariants.ts';
 import { type Decision, plan } from '../core/plan.ts';
 import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.ts';
 import { placementConflict } from '../core/pods/scheduling.ts';
 import { listSuccessors } from '../core/step-traits.ts';
-import { type Refusal, type Successors, stepAfterRefusal } from '../core/successors.ts';
+import { type Refusal, type Successors, stepAfterRefusal, withRejection } from '../core/successors.ts';
 import {
   isKubeError,
   isRejection,
@@ -22,7 +26,10 @@ import {
   resources,
 } from '../ports/kube.ts';
 import type { ControllerContext } from './context.ts';
+import { clusterKey } from './context.ts';
 import { nodesOfVolume } from './observe/nodes.ts';
+
+const VETOED_RECHECK_MS = 5_000;
 
 /** The Pods returned by the dry run, and the reason if an object was rejected. */
 export type Admission = { readonly admitted: readonly Pod[]; readonly refusal?: Refusal };
@@ -96,55 +103,68 @@ export const checkPlacement = async (
   return undefined;
 };
 
+/** The step to execute, or the observation with which to plan again. */
+type Verdict = { readonly step: Step; readonly observed?: Observed | undefined };
+
 const checkSuccessors = async (
   { kube, installation }: ControllerContext,
-  decision: Decision,
+  { clusterState, step }: Decision,
   signal: AbortSignal,
-): Promise<Decision> => {
-  const { clusterState, step } = decision;
+): Promise<Verdict> => {
   const successors = listSuccessors(clusterState, step, installation);
-  if (successors === undefined) return decision;
+  if (successors === undefined) return { step };
   try {
     const admission = await checkAdmission(kube, successors, signal);
     const refusal = admission.refusal ?? (await checkPlacement(kube, successors, admission.admitted, signal));
-    return refusal === undefined
-      ? decision
-      : { ...decision, step: stepAfterRefusal(clusterState, step, successors, refusal) };
+    if (refusal === undefined) return { step };
+    const instead = stepAfterRefusal(clusterState, step, successors, refusal);
+    const hasWayOn = isAction(instead) && instead !== step;
+    return { step: instead, observed: hasWayOn ? undefined : withRejection(clusterState, step, successors, refusal) };
   } catch (error) {
     if (!isKubeError(error) || signal.aborted) throw error;
     // Throwing would skip the status update, and the cluster would stall without a visible cause.
     const message = `no member will be stopped until the new Pod for ${successors.member} can be checked: ${error.message}`;
-    return { ...decision, step: wait('WriteRefused', message, RETRY_MS) };
+    return { step: step.do === 'BringUp' ? step : wait('WriteRefused', message, RETRY_MS) };
   }
 };
 
-/** A rejected change that no member has got yet must not hold up a restart for other reasons, such as a new CA. */
-const restartWithoutChange = ({ clusterState }: Decision, failedRules: readonly string[]): Decision | undefined => {
-  const { change, occupied, observed } = clusterState;
-  if (change?.canReturn !== true || occupied.some((slot) => hasSettingsOf(slot, change.wanted))) return undefined;
-  const without = plan({ ...observed, isChangeRefused: true }, failedRules);
-  return without.rule === 'rollOut' && isAction(without.step) ? without : undefined;
+const checkStep = async (ctx: ControllerContext, decision: Decision, signal: AbortSignal): Promise<Verdict> => {
+  let observed: Observed | undefined;
+  const check = async (): Promise<Decision> => {
+    const verdict = await checkSuccessors(ctx, decision, signal);
+    observed = verdict.observed;
+    return { ...decision, step: verdict.step };
+  };
+  const { step } = await (ctx.limitRollouts?.(decision, check, signal) ?? check());
+  const violation = observed === undefined ? findViolation(decision.clusterState, step) : undefined;
+  if (violation === undefined) return { step, observed };
+  const { namespace, cluster: name } = decision.clusterState.observed;
+  const fields = {
+    cluster: clusterKey({ namespace, name }),
+    rule: decision.rule,
+    step: step.do,
+    seen: decision.sketch,
+  };
+  ctx.log.error({ ...fields, veto: violation, detail: step }, 'step vetoed');
+  const message = `${step.do}: ${violation}`;
+  return { step: { do: 'AskHuman', reason: 'InvariantBroken', message, recheckMs: VETOED_RECHECK_MS } };
 };
 
 /**
- * Returns the decision unchanged, or a different one if the members that it stops could not be started again, or if
- * too many clusters are rolling out. A rollout or replacement can be held for days while every member is serving, so
- * lower-priority rules run first and the hold is reported only when they have nothing to do.
+ * Plans until a step passes its checks: the members that it stops can start again, not too many clusters are rolling out,
+ * and it violates no invariant. A step that fails them becomes a hold of its rule, so the other rules go on. This ends,
+ * because each round withholds one more rule or rejects one more revision.
  */
-export const preflight = async (
+export const planChecked = async (
   ctx: ControllerContext,
-  decision: Decision,
-  failedRules: readonly string[],
+  observed: Observed,
+  attempts: Attempts,
   signal: AbortSignal,
 ): Promise<Decision> => {
-  const check = (): Promise<Decision> => checkSuccessors(ctx, decision, signal);
-  const result = await (ctx.limitRollouts?.(decision, check, signal) ?? check());
-  const isHeld = result.step.do === 'AskHuman' || (result.step.do === 'Wait' && result.step.reason === 'RolloutQueued');
-  if (result === decision || !isHeld || decision.about !== undefined) return result;
-  const restart = result.step.do === 'AskHuman' ? restartWithoutChange(decision, failedRules) : undefined;
-  if (restart !== undefined && (await checkSuccessors(ctx, restart, signal)) === restart) return restart;
-  const other = plan(decision.clusterState.observed, failedRules, decision.rule);
-  return isAction(other.step) && listSuccessors(other.clusterState, other.step, ctx.installation) === undefined
-    ? other
-    : result;
+  const decision = plan(observed, attempts);
+  const verdict = await checkStep(ctx, decision, signal);
+  if (verdict.observed !== undefined) return planChecked(ctx, verdict.observed, attempts, signal);
+  const { step } = verdict;
+  if (!isAction(decision.step) || !isHold(step)) return { ...decision, step };
+  return planChecked(ctx, observed, { ...attempts, withheld: { ...attempts.withheld, [decision.rule]: step } }, signal);
 };

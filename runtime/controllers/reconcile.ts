@@ -4,10 +4,13 @@
  */
 
 import type { Reason } from '../../api/reasons.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { activeAlarms } from '../core/cluster/alarms.ts';
 import type { Step } from '../core/cluster/steps.ts';
-import { findViolation } from '../core/invariants.ts';
-import { type Decision, plan } from '../core/plan.ts';
+import { isAction } from '../core/cluster/steps.ts';
+import type { Setback } from '../core/evaluate.ts';
+import { withOutcome } from '../core/evaluate.ts';
+import { type Decision, planAgain } from '../core/plan.ts';
 import { eventDetails } from '../core/report/step-events.ts';
 import { eventForStep, traitsOf } from '../core/step-traits.ts';
 import { withTimeout } from '../ports/clock.ts';
@@ -18,7 +21,7 @@ import { createSecretOwnership } from './certificates/secret-owners.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from './context.ts';
 import { executeStep } from './execute.ts';
 import { observe } from './observe-cluster.ts';
-import { preflight } from './preflight.ts';
+import { planChecked } from './preflight.ts';
 import { incarnationKey } from './process-state.ts';
 import { errorType, withCallSpans } from './tracing/call-spans.ts';
 import { type ChangeEnd, createChangeTracer } from './tracing/change-trace.ts';
@@ -52,9 +55,6 @@ const MAX_BACKOFF_MS = 300_000;
 /** How long the status does not show a brief wait. */
 const BRIEF_WAIT_MS = 2_000;
 
-/** How long a rule is reported to the planner as failed after its step failed. */
-const RULE_FAILURE_TTL_MS = 60_000;
-
 /** The in-memory state that is kept between reconciles of a cluster. */
 type ReconcileState = StatusState & {
   lastStep: string;
@@ -62,8 +62,7 @@ type ReconcileState = StatusState & {
   leader: string | undefined;
   /** The `clock.elapsed` time at which the current brief wait began. */
   waitingSince?: number | undefined;
-  /** When the step of each rule last failed. */
-  readonly failedAt: Map<string, number>;
+  setbacks: readonly Setback[];
 };
 
 /** A reconcile whose step has been planned. */
@@ -75,6 +74,7 @@ type PlannedReconcile = {
   readonly signal: AbortSignal;
   /** The fields added to every log line. */
   readonly fields: object;
+  readonly resyncMs: () => number;
 };
 
 export type Reconciler = {
@@ -104,37 +104,24 @@ const trackRevisions = (ctx: ControllerContext, { clusterState }: Decision): voi
   }
 };
 
-/** Reports an invariant violation instead of executing the step. */
-const reportViolation = async (
-  { ctx, decision, state, signal, fields }: PlannedReconcile,
-  violation: string,
-): Promise<ReconcileResult> => {
-  const { step } = decision;
-  ctx.log.error({ ...fields, veto: violation, detail: step }, 'step vetoed');
-  const blocked: Decision = {
-    ...decision,
-    step: { do: 'AskHuman', reason: 'InvariantBroken', message: `${step.do}: ${violation}` },
-  };
-  await updateStatus(ctx, blocked, state, signal);
-  return { decision: blocked, outcome: 'vetoed', reason: 'InvariantBroken', requeueAfterMs: REJECTED_REQUEUE_MS };
+/** When the first of the holds wants to be looked at again. */
+const recheckDelayMs = ({ holds }: Decision, resyncMs: number): number => {
+  const delays = holds.map((hold) => hold.recheckMs ?? (hold.do === 'AskHuman' ? MANUAL_ACTION_REQUEUE_MS : resyncMs));
+  return delays.length === 0 ? resyncMs : Math.min(...delays);
 };
 
-/**
- * Records in the status why there is nothing to do, and requeues after the given delay, or earlier if a status update
- * is due.
- */
-const recordIdle = async (
-  { ctx, decision, state, signal }: PlannedReconcile,
-  delayMs: number,
-): Promise<ReconcileResult> => {
+/** Records in the status why there is nothing to do, and requeues when a hold or a status update is due. */
+const recordIdle = async ({ ctx, decision, state, signal, resyncMs }: PlannedReconcile): Promise<ReconcileResult> => {
   const quietMs = state.waitingSince === undefined ? 0 : state.waitingSince + BRIEF_WAIT_MS - ctx.clock.elapsed();
   const dueMs = quietMs > 0 ? quietMs : await updateStatus(ctx, decision, state, signal);
   state.lastStep = '';
   state.repeats = 0;
+  const delayMs = recheckDelayMs(decision, resyncMs());
+  const isVetoed = decision.holds.some(({ reason }) => reason === 'InvariantBroken');
   return {
     decision,
-    outcome: 'idle',
-    reason: reasonOf(decision.step),
+    outcome: isVetoed ? 'vetoed' : 'idle',
+    reason: isVetoed ? 'InvariantBroken' : reasonOf(decision.step),
     requeueAfterMs: Math.min(delayMs, dueMs ?? delayMs),
   };
 };
@@ -166,34 +153,51 @@ const trackStep = ({ ctx, decision, state, fields }: PlannedReconcile): void => 
  * Executes the step. A rejection that is likely to recur is returned as an outcome, and other errors fail the
  * reconcile.
  */
-const tryStep = async ({ ctx, decision, state, signal, fields }: PlannedReconcile): Promise<Outcome | 'plan again'> => {
+const tryStep = async ({ ctx, decision, state, signal }: PlannedReconcile): Promise<Outcome | 'plan again'> => {
   try {
     const { timeoutMs } = traitsOf(decision.step);
     if (timeoutMs === undefined) return await executeStep(ctx, decision, signal);
     return await withTimeout(ctx.clock, timeoutMs, signal, (limited) => executeStep(ctx, decision, limited));
   } catch (error) {
     if (isKubeError(error, ...STALE_READ_ERRORS)) return 'plan again';
-    const shouldTryOtherRules = decision.deferOnFailure === true && !state.failedAt.has(decision.rule);
-    state.failedAt.set(decision.rule, ctx.clock.elapsed());
+    state.setbacks = withOutcome(decision, { do: decision.step.do });
     if (signal.aborted || !isKubeError(error, ...REJECTION_REASONS)) throw error;
-    if (!shouldTryOtherRules) return { was: 'refused', cause: { reason: 'WriteRefused', message: error.message } };
-    // Reporting this rejection in the status would hide what a lower-priority rule reports, such as the advice for
-    // quorum loss.
-    ctx.log.warn({ ...fields, message: error.message }, 'step refused, trying other rules first');
-    return 'plan again';
+    return { was: 'refused', cause: { reason: 'WriteRefused', message: error.message } };
   }
 };
 
 /** No watch reports that a quota was raised or that the user has freed space, so a rejected step has to be tried again. */
-const retryDelayMs = ({ step, clusterState }: Decision, { repeats }: ReconcileState): number => {
-  if (!traitsOf(step).backsOff) return REJECTED_REQUEUE_MS;
-  const limitMs = activeAlarms(clusterState).length > 0 ? MANUAL_ACTION_REQUEUE_MS : MAX_BACKOFF_MS;
-  return Math.min(limitMs, REJECTED_REQUEUE_MS * 1.5 ** repeats);
+const retryDelayMs = (next: Decision, { repeats }: ReconcileState): number => {
+  if (!traitsOf(next.step).backsOff) return REJECTED_REQUEUE_MS;
+  const limitMs = activeAlarms(next.clusterState).length > 0 ? MANUAL_ACTION_REQUEUE_MS : MAX_BACKOFF_MS;
+  const holdsMs = next.holds.flatMap(({ recheckMs }) => recheckMs ?? []);
+  return Math.max(REJECTED_REQUEUE_MS, Math.min(limitMs, REJECTED_REQUEUE_MS * 1.5 ** repeats, ...holdsMs));
+};
+
+/** Gives the other rules their turn after a step has not succeeded, and reports the holds that result. */
+const recordSetback = async (
+  { ctx, decision, state, signal, fields }: PlannedReconcile,
+  outcome: Exclude<Outcome, { was: 'done' }>,
+): Promise<ReconcileResult> => {
+  const refusal = outcome.was === 'refused' ? outcome.cause : undefined;
+  if (outcome.was === 'refused') ctx.log.warn({ ...fields, ...refusal }, 'step refused');
+  else if (state.repeats === 0) ctx.log.info({ ...fields, why: outcome.why }, 'step postponed');
+  const result = {
+    decision,
+    outcome: refusal ? 'refused' : 'early',
+    reason: refusal?.reason ?? reasonOf(decision.step),
+  } as const;
+  if (outcome.was === 'requeue' && outcome.isBrief === true) return { ...result, requeueAfterMs: outcome.recheckMs };
+  state.setbacks = withOutcome(decision, { do: decision.step.do, ...omitUndefined({ refusal }) });
+  const next = planAgain(decision, state.setbacks);
+  if (isAction(next.step) && next.isRetry !== true) return { ...result, requeueAfterMs: STALE_READ_REQUEUE_MS };
+  const dueMs = await updateStatus(ctx, next, state, signal);
+  const delayMs = outcome.was === 'requeue' ? outcome.recheckMs : retryDelayMs(next, state);
+  return { ...result, requeueAfterMs: Math.min(delayMs, dueMs ?? delayMs) };
 };
 
 const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
-  const { ctx, decision, state, signal, fields } = planned;
-  const { log } = ctx;
+  const { ctx, decision, state, fields } = planned;
   const { step } = decision;
   // etcd's membership calls have no precondition that would reject the stale plan of a process that was frozen.
   if (ctx.leads?.() === false) throw new Error(`${step.do} was not executed, because the Lease has expired`);
@@ -201,28 +205,18 @@ const runStep = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
   const outcome = await tryStep(planned);
   if (outcome === 'plan again') return { decision, outcome: 'early', requeueAfterMs: STALE_READ_REQUEUE_MS };
   if (traitsOf(step).reportsStatus) state.lastWritten = ctx.clock.elapsed();
-  if (outcome.was === 'done') {
-    // Do not count our own leadership transfer as a leader change. Otherwise every drain, rollout and defragmentation
-    // would look like an unstable leader, and a schedule that covers many clusters would fire an alert.
-    if (step.do === 'MoveLeader') state.leader = step.to;
-    if (state.repeats < MAX_REPEATS)
-      return { decision, outcome: 'applied', reason: reasonOf(step), requeueAfterMs: outcome.recheckMs ?? 0 };
-    if (state.repeats === MAX_REPEATS)
-      log.warn({ ...fields, repeats: state.repeats }, 'a successful step keeps being planned, which is a bug');
-    return { decision, outcome: 'early', requeueAfterMs: REPEATED_STEP_REQUEUE_MS };
-  }
-  const cause = outcome.was === 'refused' ? outcome.cause : undefined;
-  if (outcome.was === 'requeue' && state.repeats === 0) log.info({ ...fields, why: outcome.why }, 'step postponed');
-  if (cause !== undefined) log.warn({ ...fields, reason: cause.reason, message: cause.message }, 'step refused');
-  const isBrief = outcome.was === 'requeue' && outcome.isBrief === true;
-  const dueMs = isBrief ? undefined : await updateStatus(ctx, decision, state, signal, cause);
-  const delayMs = outcome.was === 'requeue' ? outcome.recheckMs : retryDelayMs(decision, state);
-  return {
-    decision,
-    outcome: outcome.was === 'requeue' ? 'early' : outcome.was,
-    reason: cause?.reason ?? reasonOf(step),
-    requeueAfterMs: Math.min(delayMs, dueMs ?? delayMs),
-  };
+  if (outcome.was !== 'done') return recordSetback(planned, outcome);
+  state.setbacks = withOutcome(decision);
+  // Do not count our own leadership transfer as a leader change. Otherwise every drain, rollout and defragmentation
+  // would look like an unstable leader, and a schedule that covers many clusters would fire an alert.
+  if (step.do === 'MoveLeader') state.leader = step.to;
+  if (state.repeats < MAX_REPEATS)
+    return { decision, outcome: 'applied', reason: reasonOf(step), requeueAfterMs: outcome.recheckMs ?? 0 };
+  if (state.repeats === MAX_REPEATS)
+    ctx.log.warn({ ...fields, repeats: state.repeats }, 'a successful step keeps being planned, which is a bug');
+  // A webhook may undo what the step writes, which must not keep the other rules waiting.
+  state.setbacks = withOutcome(decision, { do: step.do });
+  return { decision, outcome: 'early', requeueAfterMs: REPEATED_STEP_REQUEUE_MS };
 };
 
 /** Metrics callbacks for changes that span many reconciles. */
@@ -250,7 +244,7 @@ export const createReconciler = (
       reportedProblems: new Set(),
       reportedClusterProblems: new Set(),
       leader: undefined,
-      failedAt: new Map(),
+      setbacks: [],
     };
     states.set(key, fresh);
     return fresh;
@@ -277,21 +271,14 @@ export const createReconciler = (
     const isBriefWait = step.do === 'Wait' && step.isBrief === true;
     state.waitingSince = isBriefWait ? (state.waitingSince ?? ctx.clock.elapsed()) : undefined;
     const fields = { cluster: key, rule: decision.rule, step: step.do, seen: decision.sketch };
-    const planned: PlannedReconcile = { ctx: tracedCtx, decision, state, signal, fields };
-    const violation = findViolation(decision.clusterState, step);
-    if (violation !== undefined) return await reportViolation(planned, violation);
-    if (step.do === 'Settled') return await recordIdle(planned, resyncMs());
-    if (step.do === 'AskHuman') return await recordIdle(planned, MANUAL_ACTION_REQUEUE_MS);
-    if (step.do === 'Wait') return await recordIdle(planned, step.recheckMs ?? resyncMs());
-    return await runStep(planned);
+    const planned: PlannedReconcile = { ctx: tracedCtx, decision, state, signal, fields, resyncMs };
+    state.setbacks = decision.setbacks;
+    return await (isAction(step) ? runStep(planned) : recordIdle(planned));
   };
 
   const run = async (cluster: ClusterName, signal: AbortSignal): Promise<ReconcileResult> => {
-    const { failedAt } = stateOf(clusterKey(cluster));
-    for (const [rule, at] of failedAt) if (ctx.clock.elapsed() - at >= RULE_FAILURE_TTL_MS) failedAt.delete(rule);
-    const observed = await observe(ctx, cluster, signal);
-    const failedRules = [...failedAt.keys()];
-    const decision = await preflight(ctx, plan(observed, failedRules), failedRules, signal);
+    const { setbacks } = stateOf(clusterKey(cluster));
+    const decision = await planChecked(ctx, await observe(ctx, cluster, signal), { setbacks }, signal);
     const since = { now: ctx.clock.now(), elapsed: ctx.clock.elapsed() };
     const nowMs = (): number => since.now + ctx.clock.elapsed() - since.elapsed;
     const calls: FinishedSpan[] = [];

@@ -3,21 +3,27 @@
  * first restart and keeps it until all members serve again, so failing clusters eventually stop all other rollouts.
  * The permit is a label on the EtcdQuorum, which outlives this process and which every shard sees.
  */
+
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
-import { wait } from '../core/cluster/rule.ts';
+import type { Hold } from '../core/cluster/hold.ts';
+import { wait } from '../core/cluster/hold.ts';
 import { isAction } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
-import { isRolloutOver, mayNeedRollout } from '../core/updates/rollout.ts';
+import { isRolloutOver, mayNeedRollout } from '../core/rollout/restarts.ts';
 import type { Kube } from '../ports/kube.ts';
 import { FIELD_MANAGER, kinds, type RolloutLimit } from './context.ts';
 
-const QUEUED = wait(
-  'RolloutQueued',
-  'the members keep running with their old settings until the rollouts of other clusters have finished',
-  5_000,
-);
+const QUEUED: Hold = {
+  do: 'Wait',
+  reason: 'RolloutQueued',
+  message: 'the members keep running with their old settings until the rollouts of other clusters have finished',
+  recheckMs: 5_000,
+  holdsBack: ['Rollout'],
+  // The progress deadline starts with the rollout itself.
+  isProgressing: false,
+};
 
 const hasPermit = ({ metadata }: EtcdQuorum): boolean => metadata.labels?.[LABELS.rollingOut] !== undefined;
 

@@ -12,7 +12,6 @@ import { certificatesCondition } from '../core/report/certificate-report.ts';
 import { memberReport, memberStatus } from '../core/report/member-report.ts';
 import { quorumStatus } from '../core/report/report.ts';
 import { passwordWarning } from '../core/report/security.ts';
-import type { Cause } from '../core/report/status-input.ts';
 import { canBeThrottled } from '../core/report/status-throttle.ts';
 import { isKubeError } from '../ports/kube.ts';
 import type { ControllerContext, EventTarget } from './context.ts';
@@ -150,13 +149,12 @@ export const updateStatus = async (
   decision: Decision,
   state: StatusState,
   signal: AbortSignal,
-  cause?: Cause,
 ): Promise<number | undefined> => {
   const { clusterState } = decision;
   const stepCtx = { ctx, observed: clusterState.observed, signal };
   recordProblemEvents(ctx, decision, state);
   const before = clusterState.quorum?.status ?? {};
-  const due = quorumStatus(decision, cause);
+  const due = quorumStatus(decision);
   recordClusterProblemEvents(ctx, decision, due?.status ?? before, state);
   const members = clusterState.slots.flatMap((slot) => {
     const status = memberStatus(clusterState, slot);

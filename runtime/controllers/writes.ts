@@ -11,10 +11,10 @@ import { formatRetainedMember, formatRetainedUntil } from '../../api/retained-vo
 import type { Observed, ObservedMember } from '../core/cluster/observed.ts';
 import { type ClusterState, classify } from '../core/cluster/state.ts';
 import type { ObjectName, Retention } from '../core/cluster/steps.ts';
+import type { Refused } from '../core/evaluate.ts';
 import type { Decision } from '../core/plan.ts';
 import { withPastChange } from '../core/report/past-changes.ts';
 import { quorumStatus } from '../core/report/report.ts';
-import type { Cause } from '../core/report/status-input.ts';
 import { isKubeError, KubeError, type KubeObject, type Resource, resources, type Stored } from '../ports/kube.ts';
 import { type Cache, type ControllerContext, FIELD_MANAGER, kinds } from './context.ts';
 import { incarnationKey, rememberDeletion } from './process-state.ts';
@@ -33,7 +33,7 @@ export type Outcome =
   /** The step cannot run yet. Retry after `recheckMs`. A brief wait is not worth a status write. */
   | { readonly was: 'requeue'; readonly recheckMs: number; readonly why: string; readonly isBrief?: true }
   /** The API server or etcd rejected the step. The reconcile reports the error and requeues with a longer delay. */
-  | { readonly was: 'refused'; readonly cause: Cause; readonly isTransient?: boolean };
+  | { readonly was: 'refused'; readonly cause: Refused; readonly isTransient?: boolean };
 
 export type StepContext = {
   readonly ctx: ControllerContext;

@@ -229,14 +229,9 @@ const ORDER: Readonly<Record<string, Order>> = {
     }),
   },
 
-  'waitForPreviousVolumes, searchBackups': {
-    both: () =>
-      withQuorum(
-        { ...observed('want 1', 'slot 0'), previousVolumes: known(['data-demo-0']) },
-        { spec: { ifVolumesExist: 'Wait', backup: { destination: { pvc: { claimName: 'backups' } } } } },
-      ),
-  },
-  'searchBackups, growForRestore': { free: 'the second only acts on a restore that the search has let begin' },
+  'checkPassword, copySigningKeys': { free: 'each reads other Secrets' },
+  'copySigningKeys, checkSigningKey': { free: 'the second only reports' },
+
   'growForRestore, formFromSnapshot': {
     both: () =>
       withQuorum(observed('want 1', 'operation Restore demo-0', 'slot 0'), {
@@ -310,21 +305,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
   'remakeOutdatedPods, recreatePods': { free: 'they act on different Pods, and both finish within a second' },
   'recreatePods, lockConfig': { free: 'they act on different Pods, and both finish within a second' },
-  'lockConfig, secureNewCluster': { free: 'the second waits for a member whose configuration is locked' },
-  'secureNewCluster, openToClients': {
-    both: () => {
-      const started = locked(observed(...SINGLE_MEMBER, voter(0, 'running ready')));
-      const config = started.members[0]?.pods[0]?.config?.replaceAll('http:', 'https:');
-      const spec = { auth: { enabled: true, rootCredentialsSecretName: 'root' } };
-      return {
-        ...withQuorum(withPod(started, 0, { config, templateHash: 'other', restartHash: 'other' }), {
-          spec,
-          status: { phase: 'Bootstrapping' },
-        }),
-        auth: { password: { known: true }, kept: known('missing'), accepted: 'password', enabled: known(false) },
-      };
-    },
-  },
+  'lockConfig, openToClients': { free: 'the second waits for a member whose configuration is locked' },
 
   'protectLastEndpoint, dataLost': { free: 'a cluster that has lost its data has no endpoint to protect' },
   'dataLost, quorumLost': { both: () => observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 phase=Voter') },
@@ -367,19 +348,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
 
   'moveLeaderOffNode, avoidSlowMembers': { free: 'both choose the same leader' },
-  'avoidSlowMembers, writeMetadata': {
-    both: () =>
-      withPod(
-        observed(
-          ...BOOTSTRAPPED,
-          voter(0).replace('slot 0', 'slot 0 slow=Fsync/200/2'),
-          ...[1, 2].map((i) => voter(i, HOSTED)),
-        ),
-        1,
-        { metadata: undefined, templateHash: 'older' },
-      ),
-  },
-  'writeMetadata, annotateForAutoscalers': { free: 'the second leaves the annotations of the template alone' },
+
   'annotateForAutoscalers, replacementBlocked': {
     both: () =>
       withPod(
@@ -494,11 +463,16 @@ const withOtherCPU = (): Observed => {
 const SINGLE_MEMBER = ['formed c1', 'want 1', 'list 0-aaaaa=a1'];
 
 const neighbours = PHASES.flatMap(({ rules }) =>
-  rules.flatMap(([above], i) => {
+  rules.flatMap(({ name: above }, i) => {
     const below = rules[i + 1];
-    return below === undefined ? [] : [{ pair: `${above}, ${below[0]}`, above, below }];
+    return below === undefined ? [] : [{ pair: `${above}, ${below.name}`, above, below }];
   }),
 );
+
+const hasWork = (input: Observed, name: string): boolean =>
+  PHASES.flatMap(({ rules }) => rules)
+    .find((rule) => rule.name === name)
+    ?.evaluate(classify(input)) !== undefined;
 
 describe('rule order', () => {
   for (const { pair, above, below } of neighbours) {
@@ -507,18 +481,16 @@ describe('rule order', () => {
     it(pair, () => {
       assert.ok(order, 'plan.order.test.ts has neither an example for this order nor a reason why it does not matter');
       const input = order.both();
-      assert.equal(plan(input).rule, above);
-      assert.notEqual(below[1].evaluate(classify(input)), undefined, `${below[0]} returns no step in this state`);
+      const { holds, rule } = plan(input);
+      assert.equal(holds[0]?.rule ?? rule, above);
+      assert.ok(hasWork(input, below.name), `${below.name} returns no step in this state`);
     });
   }
 
   it('prepares a restore while a CORRUPT alarm is raised', () => {
     const voters = [0, 1, 2].map((i) => voter(i).replace(' | volume', ` | hash ${i}/9/1 | volume`));
     const input = withRestore(observed(...BOOTSTRAPPED, 'alarm CORRUPT b1', ...voters));
-    assert.deepEqual(
-      [plan(input).rule, plan(input, [], 'prepareRestore').rule],
-      ['prepareRestore', 'clearCorruptAlarm'],
-    );
+    assert.deepEqual([plan(input).rule, hasWork(input, 'clearCorruptAlarm')], ['prepareRestore', true]);
   });
 
   it('collects changes of the CAs before any member restarts for them', () => {
@@ -528,13 +500,48 @@ describe('rule order', () => {
       ...withPod(healthy, 1, { trust: { client: '<old>\n' } }),
       certificates: [changedCA(healthy.now)],
     });
-    assert.deepEqual([plan(input).rule, plan(input, [], 'collectCaChanges').rule], ['collectCaChanges', 'rollOut']);
+    assert.deepEqual([plan(input).rule, hasWork(input, 'rollOut')], ['collectCaChanges', true]);
   });
 
   it('checks a new image before any member restarts for it', () => {
     const outdated = [0, 1, 2].map((i) => voter(i, 'running ready voter proven outdated'));
     const input = { ...withChange(observed(...BOOTSTRAPPED, ...outdated)), imageChecks: [] };
-    assert.deepEqual([plan(input).rule, plan(input, [], 'checkImage').rule], ['checkImage', 'rollOut']);
+    assert.deepEqual([plan(input).rule, hasWork(input, 'rollOut')], ['checkImage', true]);
+  });
+
+  const guarded: Record<string, () => Observed> = {
+    waitForPreviousVolumes: () =>
+      withQuorum(
+        { ...observed('want 1', 'slot 0'), previousVolumes: known(['data-demo-0']) },
+        { spec: { ifVolumesExist: 'Wait', backup: { destination: { pvc: { claimName: 'backups' } } } } },
+      ),
+    secureNewCluster: () => {
+      const started = locked(observed(...SINGLE_MEMBER, voter(0, 'running ready')));
+      const config = started.members[0]?.pods[0]?.config?.replaceAll('http:', 'https:');
+      const spec = { auth: { enabled: true, rootCredentialsSecretName: 'root' } };
+      return {
+        ...withQuorum(withPod(started, 0, { config, templateHash: 'other', restartHash: 'other' }), {
+          spec,
+          status: { phase: 'Bootstrapping' },
+        }),
+        auth: { password: { known: true }, kept: known('missing'), accepted: 'password', enabled: known(false) },
+      };
+    },
+  };
+  for (const [guard, input] of Object.entries(guarded))
+    it(`lets ${guard} replace the step of the rule that it guards`, () => assert.equal(plan(input()).rule, guard));
+
+  it('moves clients off a slow member before it writes metadata', () => {
+    const input = withPod(
+      observed(
+        ...BOOTSTRAPPED,
+        voter(0).replace('slot 0', 'slot 0 slow=Fsync/200/2'),
+        ...[1, 2].map((i) => voter(i, HOSTED)),
+      ),
+      1,
+      { metadata: undefined, templateHash: 'older' },
+    );
+    assert.deepEqual([plan(input).rule, hasWork(input, 'writeMetadata')], ['avoidSlowMembers', true]);
   });
 
   it('is documented for exactly the pairs of adjacent rules', () => {

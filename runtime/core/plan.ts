@@ -1,14 +1,14 @@
 /**
  * The planner chooses the next step for one cluster. It evaluates an ordered list of phases, each an ordered list of
- * rules, and the first rule that returns a step determines what this reconcile does. The order is therefore the policy,
- * and the comment on each rule explains its position. `plan.order.test.ts` covers every pair of adjacent rules.
+ * rules, and the first rule that returns a step determines what this reconcile does. A rule that cannot act returns a
+ * hold instead, which skips only the later rules whose work it holds back (see cluster/hold.ts). The comment on each rule
+ * explains its position, and `plan.order.test.ts` lists every pair of adjacent rules.
  *
  * Rules are pure functions of the observed state and call neither Kubernetes nor etcd. Their names are public, because
  * users see them in `status.decision.rule`.
  */
 
 import type { MemberRequest } from '../../api/names.ts';
-import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { foreignMembers } from './bootstrap/foreign-members.ts';
 import { waitForPreviousVolumes } from './bootstrap/previous-volumes.ts';
 import { formCluster } from './bootstrap/rules.ts';
@@ -20,25 +20,27 @@ import {
   useCertificates,
   waitForNewCertificates,
 } from './certificates/rules.ts';
+import { checkSigningKey, copySigningKeys } from './certificates/signing-keys.ts';
+import { ALL_BUT_RUNNING, CHANGES, MEMBERSHIP_AND_CHANGES, NOTHING } from './cluster/hold.ts';
 import type { Observed } from './cluster/observed.ts';
-import type { Rule, Topic } from './cluster/rule.ts';
+import type { Guard, Rule } from './cluster/rule.ts';
 import {
   type ClusterState,
   classify,
   isBootstrapped,
   isListed,
   isRecorded,
-  isSuspended,
   isUnbootstrapped,
   isUnlisted,
   type Listed,
   sketch,
 } from './cluster/state.ts';
-import type { Step } from './cluster/steps.ts';
-import { evaluateWhileSuspended, SUSPENDED } from './cluster/suspension.ts';
+import { suspended } from './cluster/suspension.ts';
 import { defragment } from './defragmentation/run.ts';
 import { deleteCluster, dropFinalizer, keepLostVolumes } from './deletion/rules.ts';
 import { bringBack, deleteExpired } from './deletion/undelete.ts';
+import type { Attempts, Evaluation, Phase, PlannedRule, Setback } from './evaluate.ts';
+import { evaluate } from './evaluate.ts';
 import { closeArchive, reopenArchive } from './lineage/closing.ts';
 import { compareWithBackups, searchNewerBackups } from './lineage/compare-volumes.ts';
 import { searchBackups } from './lineage/search-rule.ts';
@@ -59,6 +61,12 @@ import { clearCorruptAlarm } from './repair/corrupt.ts';
 import { clearSpaceAlarm, spaceExhausted } from './repair/space.ts';
 import { prepareRestore, restoreInPlace } from './restore/in-place.ts';
 import { formFromSnapshot } from './restore/rules.ts';
+import { offerSettings } from './rollout/canary.ts';
+import { downgrade } from './rollout/downgrade.ts';
+import { checkImage } from './rollout/image-check.ts';
+import { resizeInPlace } from './rollout/resize.ts';
+import { giveUpSettings } from './rollout/rollback.ts';
+import { remakeOutdatedPods, rollOut, waitForMembers } from './rollout/rules.ts';
 import { takeOver } from './takeover/begin.ts';
 import { removeOldMembers } from './takeover/remove-members.ts';
 import {
@@ -68,36 +76,44 @@ import {
   waitForAdoptedMembers,
 } from './takeover/stateful-set.ts';
 import { avoidSlowMembers, returnToClients } from './updates/avoid-slow.ts';
-import { downgrade } from './updates/downgrade.ts';
 import { moveLeaderOffNode } from './updates/drain.ts';
 import { abandonSurge, removeStandIn } from './updates/end-surge.ts';
 import { annotateForAutoscalers } from './updates/eviction.ts';
 import { growFullVolume } from './updates/full-volume.ts';
 import { growForRestore, growStorage, rememberGrowth } from './updates/growth.ts';
-import { checkImage } from './updates/image-check.ts';
 import { moveLeaderOnRequest } from './updates/lead.ts';
+import { writeMetadata } from './updates/metadata.ts';
 import { moveMembers } from './updates/moves.ts';
 import { updatePeerAddress } from './updates/peer-address.ts';
-import { resizeInPlace } from './updates/resize.ts';
-import { remakeOutdatedPods, rollOut, waitForMembers, writeMetadata } from './updates/rules.ts';
-import { giveUpSettings, offerSettings } from './updates/trial.ts';
 import { growVolumes, waitForVolumes } from './updates/volume-expansion.ts';
 
-/** A group of rules with a common precondition, which is checked once for all of them. */
-export type Phase = {
-  readonly name: string;
-  readonly applies: (s: ClusterState) => boolean;
-  readonly rules: readonly (readonly [name: string, rule: Rule])[];
-};
+type Rules<S extends ClusterState> = Readonly<
+  Record<string, Rule<S> & { readonly guards?: Readonly<Record<string, Guard<S>>> }>
+>;
 
-type Rules<S extends ClusterState> = Readonly<Record<string, Rule<S>>>;
+/** What the rules of a phase do and hold back, unless they say otherwise. */
+type Defaults = Required<Pick<Rule, 'work' | 'holdsBack'>>;
 
-const phase = <S extends ClusterState>(name: string, applies: (s: ClusterState) => s is S, rules: Rules<S>): Phase => ({
+const phase = <S extends ClusterState>(
+  name: string,
+  applies: (s: ClusterState) => s is S,
+  defaults: Defaults,
+  rules: Rules<S>,
+): Phase => ({
   name,
   applies,
   // The cast is safe because these rules are evaluated only after `applies` has narrowed the state to S.
-  rules: Object.entries(rules) as unknown as Phase['rules'],
+  rules: Object.entries(rules).map(([rule, definition]) => ({ name: rule, ...defaults, ...definition }) as PlannedRule),
 });
+
+const UPKEEP: Defaults = { work: 'Upkeep', holdsBack: CHANGES };
+const ACCESS: Defaults = { work: 'Upkeep', holdsBack: ALL_BUT_RUNNING };
+const BOOTSTRAP: Defaults = { work: 'Bootstrap', holdsBack: ['Bootstrap'] };
+const RECOVERY: Defaults = { work: 'Recovery', holdsBack: ['Recovery'] };
+const MEMBERSHIP: Defaults = { work: 'Membership', holdsBack: MEMBERSHIP_AND_CHANGES };
+/** Maintenance waits for a rollout that is under way, but not for one that waits for the user. */
+const ROLLOUT: Defaults = { work: 'Rollout', holdsBack: (_, step) => (step.do === 'AskHuman' ? ['Rollout'] : CHANGES) };
+const MAINTENANCE: Defaults = { work: 'Maintenance', holdsBack: NOTHING };
 
 const always = (_: ClusterState): _ is ClusterState => true;
 
@@ -109,7 +125,7 @@ const forRequests = (rules: Readonly<Record<Exclude<MemberRequest, 'retry'>, Rul
   Object.assign({}, ...Object.values(rules));
 
 export const PHASES: readonly Phase[] = [
-  phase('deletion', always, {
+  phase('lifecycle', always, UPKEEP, {
     // deleteCluster only handles the Pods and volumes of members, so it would leak these.
     deleteUnusedEarly,
     // Needs the members, for which deleteCluster only waits and which pause stops.
@@ -118,7 +134,7 @@ export const PHASES: readonly Phase[] = [
     deleteCluster,
     // A Pod whose etcd has restarted must be removed from the client Service before any slow step.
     closeToClients,
-    // Only for a Pod that closeToClients leaves open. Clients may need it while any rule below waits.
+    // Only for a Pod that closeToClients leaves open.
     returnToClients,
     // A deleted member that holds volumes of a former cluster would otherwise keep its finalizer forever.
     keepLostVolumes,
@@ -129,7 +145,7 @@ export const PHASES: readonly Phase[] = [
     // The rules below need an EtcdQuorum that belongs to the current EtcdCluster. This rule waits if there is none.
     adoptRecords,
   }),
-  phase('access', isRecorded, {
+  phase('access', isRecorded, ACCESS, {
     // Pods and volumes are listed by label, so the rules below would treat unlabelled ones as lost.
     labelAgain,
     // The rules below may wait for the user, or start a copy with the original's certificates and password.
@@ -151,38 +167,38 @@ export const PHASES: readonly Phase[] = [
     useCertificates,
     // The same applies to members that reject the controller's passwords.
     checkPassword,
+    // A Pod that starts below must mount the newest usable key.
+    copySigningKeys,
+    // formCluster would start members that crash.
+    checkSigningKey,
   }),
-  phase('bootstrap', isUnbootstrapped, {
-    // searchBackups would repeat its search for as long as the user has not decided.
-    waitForPreviousVolumes,
-    // The rules below would start a cluster that is empty or older than its backups.
-    searchBackups,
+  phase('bootstrap', isUnbootstrapped, BOOTSTRAP, {
     // formFromSnapshot would retry on a volume that is too small.
     growForRestore,
     // formCluster would bootstrap an empty cluster even though the spec references a snapshot.
-    formFromSnapshot,
-    // Always returns a step, so evaluation ends here until the cluster is bootstrapped.
-    formCluster,
+    formFromSnapshot: { ...formFromSnapshot, guards: { searchBackups } },
+    // searchBackups would repeat its search for as long as the user has not decided about previous volumes.
+    formCluster: { ...formCluster, guards: { waitForPreviousVolumes, searchBackups } },
   }),
-  phase('operation in progress', isBootstrapped, {
+  phase('operation in progress', isBootstrapped, MEMBERSHIP, {
     // The rules below would create Pods and volumes that are too small for the data.
     rememberGrowth,
     // The recovered member has a new cluster ID, so stopWrongData would stop it.
     recoverQuorum,
-    // continueChange would wait forever for a learner that runs on another cluster's data.
+    // A learner that runs on another cluster's data must be stopped before continueChange looks at it.
     stopWrongData,
     // abandonSurge would report a stand-in that cannot start as a lack of room, and keep the settings.
     giveUpSettings,
     // continueChange and recreatePods would start a member with the previous settings.
     offerSettings,
-    // continueChange would wait forever for a stand-in that has no room or is no longer needed.
+    // Tells continueChange to remove a stand-in that has no room or is no longer needed.
     abandonSurge,
     // continueChange may be waiting for a learner that only responds after this rule commits a Raft entry.
     commitEntry,
     // Completes or rolls back a membership change while the members that must vote on it are still running.
     continueChange,
   }),
-  phase('Pods', isBootstrapped, {
+  phase('Pods', isBootstrapped, UPKEEP, {
     // Always returns a step at `replicas: 0`, so no rule below starts a Pod of a paused cluster.
     pause,
     // The rules below would report a loss of quorum, or compare data that is not complete yet.
@@ -195,22 +211,20 @@ export const PHASES: readonly Phase[] = [
     recreatePods,
     // openToClients only accepts members whose configuration is locked.
     lockConfig,
-    // openToClients would let clients in without a login.
-    secureNewCluster,
     // Clients cannot connect until this rule has run, so it precedes all slower rules.
-    openToClients,
+    openToClients: { ...openToClients, guards: { secureNewCluster } },
   }),
-  phase('no quorum', isUnlisted, {
-    // The rules below wait until quorum returns, which is too late for this one.
+  phase('no quorum', isUnlisted, RECOVERY, {
+    // Must act before quorum returns.
     protectLastEndpoint,
     // quorumLost would also return a step, but with a less specific message.
     dataLost,
     // Reports the recovery options to the user, whereas waitForMemberList only waits.
     quorumLost,
-    // Always returns a step, because all rules below need the member list.
+    // Always returns a hold, so that a cluster without a member list is never reported as settled.
     waitForMemberList,
   }),
-  phase('data', isListed, {
+  phase('data', isListed, UPKEEP, {
     // Pods can be evicted at any time, and only an up-to-date PodDisruptionBudget protects the quorum.
     setBudget,
     // A restore may fix the problem that the rules below are waiting on.
@@ -223,7 +237,7 @@ export const PHASES: readonly Phase[] = [
     clearCorruptAlarm,
     clearSpaceAlarm,
   }),
-  phase('members', isListedWithoutOperation, {
+  phase('members', isListedWithoutOperation, MEMBERSHIP, {
     // scale needs a slot without leftover Pods and volumes.
     deleteLeftovers,
     // The rules below must not add or replace a member while etcd lists one that has no EtcdMember.
@@ -241,14 +255,16 @@ export const PHASES: readonly Phase[] = [
     // Requires all new members to have joined.
     removeOldMembers,
   }),
-  phase('updates', isListed, {
+  phase('clients', isListed, UPKEEP, {
     // Transfers leadership before a drain evicts the leader.
     moveLeaderOffNode,
     // Clients feel a slow member, whereas the rules below can wait or take long.
     avoidSlowMembers,
-    // Restarts no Pod, so it need not wait for any rule below.
-    writeMetadata,
-    // The rules below can wait for days, during which an autoscaler must not evict the only copy of the data.
+  }),
+  // A label may be what a NetworkPolicy needs to let the members reach each other, so this does not wait for quorum.
+  phase('metadata', isBootstrapped, UPKEEP, { writeMetadata }),
+  phase('rollouts', isListed, ROLLOUT, {
+    // An autoscaler must not evict the only copy of the data, and the rules below can take long.
     annotateForAutoscalers,
     // The rules below must not restart a member while the replacement of another is blocked.
     replacementBlocked,
@@ -265,10 +281,10 @@ export const PHASES: readonly Phase[] = [
     // Restarts a member only if no rule above has anything to do.
     rollOut,
   }),
-  phase('finishing', isListed, {
-    // A member with a full volume cannot start, so waitForMembers would wait forever.
+  phase('maintenance', isListed, MAINTENANCE, {
+    // A member with a full volume cannot start, so this cannot wait until every member serves.
     growFullVolume,
-    // Follows all repairs, so that none of them is blocked by a missing password.
+    // Needs every member to serve, or every adopted one, which waitForAdoptedMembers does not wait for.
     configureAuth,
     // Waits until every member is serving. The rules below either require that or are not urgent.
     waitForMembers,
@@ -285,74 +301,48 @@ export const PHASES: readonly Phase[] = [
     }),
     // Decides on the sizes that growVolumes then requests.
     growStorage,
-    // A full database needs the larger volumes. If a StorageClass rejects them, only the rules below are delayed.
+    // A full database needs the larger volumes.
     growVolumes,
     // Requests manual action only when no pending rollout can raise the quota.
     spaceExhausted,
-    // A ResourceQuota may reject the new Secret, which must not block any rule above.
+    // Nothing depends on the new Secret.
     copyGatewayCertificate,
     // Only waits, for at most five seconds.
     returnUnusedSlot,
-    // Waits for kubelets and clients, which should not delay any rule that does work.
+    // Waits for kubelets and clients.
     waitForNewCertificates,
     // An expansion can take minutes or never finish, and no rule above depends on it.
     waitForVolumes,
-    // These moves are optional, and one that is blocked must not hold up anything else.
+    // These moves are optional, and wait for certificates and volumes.
     moveMembers,
   }),
+  phase('suspension', always, UPKEEP, { suspended }),
 ];
 
-type RuleResult = {
-  readonly rule: string;
-  readonly about?: Topic;
-  readonly step: Step;
-  readonly deferOnFailure?: boolean;
-};
-
-export type Decision = RuleResult & { readonly sketch: string; readonly clusterState: ClusterState };
-
-const SETTLED: RuleResult = { rule: 'settled', step: { do: 'Settled' } };
-
-/**
- * Returns the step of the first rule that has one. A rule that recently failed and can wait is deferred until last, so
- * that it blocks nothing but its failure is still reported when there is nothing else to do.
- */
-const evaluateRules = (s: ClusterState, failedRules: readonly string[], heldRule?: string): RuleResult => {
-  let deferred: RuleResult | undefined;
-  for (const { applies, rules } of PHASES) {
-    if (!applies(s)) continue;
-    for (const [rule, definition] of rules) {
-      if (rule === heldRule) continue;
-      const { about, evaluate, deferOnFailure } = definition;
-      const step = isSuspended(s) ? evaluateWhileSuspended(definition, s) : evaluate(s);
-      if (step === undefined) continue;
-      const found = { rule, step, ...omitUndefined({ about, deferOnFailure: deferOnFailure?.(s) }) };
-      if (found.deferOnFailure !== true || !failedRules.includes(rule)) return found;
-      deferred ??= found;
-    }
-  }
-  return deferred ?? (isSuspended(s) ? { rule: 'suspended', step: { do: 'Wait', ...SUSPENDED } } : SETTLED);
-};
+export type Decision = Evaluation & { readonly sketch: string; readonly clusterState: ClusterState };
 
 /**
  * Combines the end of one membership change and the start of the next into a single status write, because every write
  * uses up part of the EtcdCluster's budget in Crossplane's circuit breaker. If the PodDisruptionBudget has to change in
  * between, that step is returned instead.
  */
-const evaluateWithLookahead = (s: ClusterState, failedRules: readonly string[], heldRule?: string): RuleResult => {
-  const result = evaluateRules(s, failedRules, heldRule);
+const evaluateWithLookahead = (s: ClusterState, attempts: Attempts): Evaluation => {
+  const result = evaluate(PHASES, s, attempts);
   const { step } = result;
   if (step.do !== 'EndOperation') return result;
-  const following = evaluateRules(classify(observedAfterEnd(s.observed, step)), failedRules);
-  if (following.step.do === 'SetBudget') return following;
+  const following = evaluate(PHASES, classify(observedAfterEnd(s.observed, step)), attempts);
+  if (following.step.do === 'SetBudget' && following.isRetry !== true) return following;
   return following.step.do === 'BeginOperation' ? { ...result, step: { ...step, next: following.step } } : result;
 };
 
-/**
- * Chooses the next step. `failedRules` names the rules whose steps failed recently. `heldRule` is skipped because a
- * preflight check rejected its step.
- */
-export const plan = (observed: Observed, failedRules: readonly string[] = [], heldRule?: string): Decision => {
+/** Chooses the next step, and lists the holds from which the status is computed. */
+export const plan = (observed: Observed, attempts: Attempts = {}): Decision => {
   const clusterState = classify(observed);
-  return { ...evaluateWithLookahead(clusterState, failedRules, heldRule), sketch: sketch(clusterState), clusterState };
+  return { ...evaluateWithLookahead(clusterState, attempts), sketch: sketch(clusterState), clusterState };
+};
+
+/** Plans for the same observation once the decision's step has had a setback. Its withheld steps stay withheld. */
+export const planAgain = ({ clusterState, holds }: Decision, setbacks: readonly Setback[]): Decision => {
+  const withheld = holds.filter(({ isRefusal }) => isRefusal !== true).map((hold) => [hold.rule, hold]);
+  return plan(clusterState.observed, { setbacks, withheld: Object.fromEntries(withheld) });
 };

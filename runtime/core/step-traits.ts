@@ -1,4 +1,5 @@
 /** Declares how the controller treats each step. A step without an entry is a compile error. */
+
 import type { ClusterState } from './cluster/state.ts';
 import type { Step, StepOf } from './cluster/steps.ts';
 import * as events from './report/step-events.ts';
@@ -6,9 +7,11 @@ import type { Installation } from './store/installation.ts';
 import {
   type Successors,
   successorsOfCluster,
+  successorsOfMetadata,
   successorsOfRecovery,
   successorsOfReplacement,
   successorsOfRestart,
+  successorsOfStart,
   successorsOfSurge,
   successorsOfTrial,
 } from './successors.ts';
@@ -50,7 +53,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   ClearAttempt: DEFAULTS,
   RecordClusterID: { ...DEFAULTS, reportsStatus: true, event: events.recordClusterID },
 
-  BringUp: DEFAULTS,
+  BringUp: { ...DEFAULTS, successors: successorsOfStart },
   DeletePods: {
     ...DEFAULTS,
     event: events.deletePods,
@@ -78,6 +81,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   AddLearner: DEFAULTS,
   MakeVolumeEarly: DEFAULTS,
   DeleteEarly: DEFAULTS,
+  DeleteHelperPods: DEFAULTS,
   Promote: DEFAULTS,
   MoveLeader: {
     ...DEFAULTS,
@@ -94,7 +98,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
     successors: (s, { next }) => next && successorsOfReplacement(s, next),
   },
 
-  WriteMetadata: DEFAULTS,
+  WriteMetadata: { ...DEFAULTS, successors: successorsOfMetadata },
   CheckImage: DEFAULTS,
   RecordTrial: { ...DEFAULTS, reportsStatus: true, successors: successorsOfTrial },
   ResizePod: {
@@ -168,6 +172,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   RecordAuth: DEFAULTS,
   UseCertificate: { ...DEFAULTS, event: events.useCertificate },
   FetchCertificates: DEFAULTS,
+  CopySigningKeys: DEFAULTS,
   DeleteCopiedSecrets: { ...DEFAULTS, event: events.deleteCopiedSecrets },
 
   BeginTakeover: { ...DEFAULTS, event: events.beginTakeover },

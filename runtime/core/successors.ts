@@ -2,9 +2,11 @@
  * Lists the objects that must be created after a step has stopped healthy members. The controller submits them in a
  * server-side dry run before it executes the step, so that no member is stopped if the namespace would reject them.
  */
+
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
-import { incarnationName } from '../../api/names.ts';
-import type { Reason } from '../../api/reasons.ts';
+import { ANNOTATIONS, incarnationName } from '../../api/names.ts';
+import type { Observed, ObservedMember, PodRejection } from './cluster/observed.ts';
+import { isReplacingData } from './cluster/seeding-view.ts';
 import type { ClusterState, Slot } from './cluster/state.ts';
 import type { ObjectName, Step, StepOf } from './cluster/steps.ts';
 import { mayRemoveFirst, withNoRoom } from './cluster/surge.ts';
@@ -12,8 +14,11 @@ import { restartConfig } from './pods/member-config.ts';
 import { memberPod, memberVolume, type VolumeInput } from './pods/member-pod.ts';
 import { allPods } from './pods/member-predicates.ts';
 import { isQuotaExceeded } from './pods/resource-quota.ts';
+import { metadataRecord } from './pods/template-metadata.ts';
 import { refuseCutOver } from './restore/in-place.ts';
 import { REVISION_BUMP, seedPod } from './restore/seeding.ts';
+import { runsRevision } from './rollout/state/revision.ts';
+import { isUnderWay } from './rollout/state/rollout.ts';
 import type { Installation } from './store/installation.ts';
 import { desiredSize } from './takeover/state/old-members.ts';
 
@@ -29,9 +34,7 @@ export type Successors = {
   readonly replaced: { readonly pods: readonly string[]; readonly volumes: readonly string[] };
 };
 
-export type Refusal = {
-  readonly reason: Extract<Reason, 'PodRefused' | 'Unschedulable'>;
-  readonly message: string;
+export type Refusal = PodRejection & {
   /** An admission webhook is down, which may end by itself. */
   readonly isTransient?: boolean;
 };
@@ -78,23 +81,45 @@ export const successorsOfCluster = (
   return slot === undefined || token === undefined ? undefined : buildSuccessors(s, slot, token, replaced);
 };
 
-/** The Pod is submitted under another name, because its own would be rejected with `AlreadyExists`. */
-export const successorsOfRestart = (s: ClusterState, old: ObjectName | undefined): Successors | undefined => {
-  const slot = s.occupied.find(({ pod }) => pod?.uid === old?.uid);
-  if (old === undefined || slot?.incarnation === undefined) return undefined;
-  const start = buildSuccessors(s, slot, slot.incarnation, { pods: [old.name], volumes: [] });
+const successorsOfSlot = (s: ClusterState, slot: Slot): Successors | undefined => {
+  if (slot.incarnation === undefined) return undefined;
+  const replaced = { pods: slot.pod === undefined ? [] : [slot.pod.name], volumes: [] };
+  const start = buildSuccessors(s, slot, slot.incarnation, replaced);
+  // Its own name would be rejected with `AlreadyExists`.
   const name = incarnationName(slot.member.name, FUTURE_TOKEN);
   return { ...start, pods: start.pods.map((pod) => ({ ...pod, metadata: { ...pod.metadata, name } })) };
 };
 
-/** A joining member has no Pod yet, and its slot has the previous settings until the trial is recorded. */
+export const successorsOfRestart = (s: ClusterState, old: ObjectName | undefined): Successors | undefined => {
+  const slot = old && s.occupied.find(({ pod }) => pod?.uid === old.uid);
+  return slot && successorsOfSlot(s, slot);
+};
+
+const asWritten = ({ observed }: ClusterState, { member }: Slot): ObservedMember =>
+  observed.members.find(({ name }) => name === member.name) ?? member;
+
+/** The slot of a canary that joins has the current revision until it is recorded. */
 export const successorsOfTrial = (s: ClusterState, { starts }: StepOf<'RecordTrial'>): Successors | undefined => {
   const slot = findSlot(s, starts);
-  const member = s.observed.members.find(({ name }) => name === starts);
-  if (slot?.incarnation === undefined || member === undefined) return undefined;
-  return slot.pod === undefined
-    ? buildSuccessors(s, { ...slot, member }, slot.incarnation, { pods: [], volumes: [] })
-    : successorsOfRestart(s, slot.pod);
+  return slot && successorsOfSlot(s, { ...slot, member: asWritten(s, slot) });
+};
+
+export const successorsOfMetadata = (s: ClusterState, { starts }: StepOf<'WriteMetadata'>): Successors | undefined => {
+  const slot = findSlot(s, starts);
+  if (slot === undefined) return undefined;
+  const { spec } = slot.member;
+  const template = { ...spec.template, metadata: asWritten(s, slot).spec.template.metadata };
+  return successorsOfSlot(s, { ...slot, member: { ...slot.member, spec: { ...spec, template } } });
+};
+
+/** A start stops no member. Its Pod is checked only if there is another revision to try if it is rejected. */
+export const successorsOfStart = (s: ClusterState, { placements }: StepOf<'BringUp'>): Successors | undefined => {
+  const slot = findSlot(s, placements[0]?.member.name);
+  if (slot === undefined || isReplacingData(s.quorum?.status)) return undefined;
+  const [assigned, written] = [slot.member, asWritten(s, slot)].map(({ spec }) =>
+    metadataRecord(spec.template.metadata),
+  );
+  return s.rollout === undefined && assigned === written ? undefined : successorsOfSlot(s, slot);
 };
 
 /**
@@ -161,6 +186,9 @@ export const stepAfterRefusal = (s: ClusterState, step: Step, successors: Succes
   if (step.do === 'DeletePods' && step.reason === 'Defragmenting')
     return { do: 'DivertClients', pods: step.pods, away: true };
   switch (step.do) {
+    // The other members of the step may be admitted, and the real attempt reports the rejection.
+    case 'BringUp':
+      return step;
     case 'EndOperation': {
       // The next reconcile plans the rejected operation separately and reports the rejection.
       const { next: _, ...end } = step;
@@ -180,4 +208,27 @@ export const stepAfterRefusal = (s: ClusterState, step: Step, successors: Succes
     default:
       return { do: 'AskHuman', reason: refusal.reason, message: heldMessage(successors.member, refusal) };
   }
+};
+
+/**
+ * The observation with this rejection, if the planner can make use of it by choosing the other revision. It cannot for a
+ * restore or recovery, whose data needs the spec's settings.
+ */
+export const withRejection = (
+  { observed, rollout, quorum, occupied }: ClusterState,
+  step: Step,
+  { member, pods }: Successors,
+  refusal: Refusal,
+): Observed | undefined => {
+  const isUpdate = pods[0]?.metadata?.annotations?.[ANNOTATIONS.restart] === rollout?.update.restartHash;
+  const revision = isUpdate ? 'update' : 'current';
+  const isStart = step.do === 'BringUp';
+  // A rollout that has reached a member only pauses, and keeps its stand-in.
+  const canBlock = isUnderWay(rollout) && (isStart || !occupied.some((slot) => runsRevision(slot, rollout.update)));
+  // A webhook that is down says nothing about the current revision, and must not get untried settings to every member.
+  const hasChoice = isUpdate ? canBlock : isStart && refusal.isTransient !== true;
+  const replacesData = isReplacingData(quorum?.status) || step.do === 'BeginRecovery' || step.do === 'BeginCutOver';
+  if (!hasChoice || replacesData || observed.rejected?.[revision] !== undefined) return undefined;
+  const rejection = { reason: refusal.reason, message: heldMessage(member, refusal) };
+  return { ...observed, rejected: { ...observed.rejected, [revision]: rejection } };
 };

@@ -380,7 +380,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
         if (secret?.secretName === undefined) return [];
         const { namespace } = pod.metadata;
         const found = store.get({ resource: resources.secrets, namespace, name: secret.secretName });
-        const data = (found as { data?: Record<string, string> } | undefined)?.data?.['tls.crt'];
+        const data = (found as { data?: Record<string, string> } | undefined)?.data?.[
+          secret.items?.[0]?.key ?? 'tls.crt'
+        ];
         return [[volume, data === undefined ? undefined : Buffer.from(data, 'base64').toString()] as const];
       }),
     );

@@ -12,6 +12,7 @@ import { assertSafeState } from '../scenarios/forbidden-states.ts';
 import { line, runCommand } from '../scenarios/runner.ts';
 import { observe, type Planner, reconcile, turn } from '../scenarios/simulate.ts';
 import { emptySimulation, runningMembers, type Simulation, Violation, votersOf } from '../scenarios/simulation.ts';
+import { assertServes } from './progress.ts';
 import { fingerprintOf, pack, unpack } from './state.ts';
 
 /** The maximum number of moves of each kind on one path. */
@@ -230,8 +231,10 @@ const isReported = (sim: Simulation, reason: string): boolean =>
   );
 
 /** Returns the outcome of a fault-free run, or undefined if a run must not end in this state. */
-const classifyOutcome = (sim: Simulation, { step, clusterState }: Decision): string | undefined => {
+const classifyOutcome = (sim: Simulation, { step, holds, clusterState }: Decision): string | undefined => {
   if (step.do === 'AskHuman') return `AskHuman ${step.reason}`;
+  const refusal = holds.find(({ isRefusal, needsUser }) => isRefusal && needsUser);
+  if (refusal !== undefined) return `Refused ${refusal.reason}`;
   if (step.do === 'Settled') {
     const serving = clusterState.occupied.filter((slot) => slot.serving).length;
     if (sim.restores.some(({ phase }) => phase !== 'Complete' && phase !== 'Failed')) return undefined;
@@ -262,6 +265,7 @@ const runFair = (
 ): string => {
   const path: string[] = [];
   const finish = (last: Decision): string => {
+    assertServes(sim);
     const end = classifyOutcome(sim, last);
     if (end === undefined || outcomes?.includes(end) === false)
       throw new Violation(`without new faults, the run ends in ${line(last, undefined)} (${last.sketch})`);
@@ -278,7 +282,7 @@ const runFair = (
       return known;
     }
     // A rule that asks for a decision may keep checking whether it still needs one.
-    const again = idle === 0 && path.includes(fingerprint) ? planner.decide(observe(sim)) : undefined;
+    const again = idle === 0 && path.includes(fingerprint) ? planner.decide(observe(sim), sim) : undefined;
     if (again?.step.do === 'AskHuman') return finish(again);
     if (idle === 0) path.push(fingerprint);
     const own = applyMove(sim, { line: 'pass' }, planner);
@@ -295,7 +299,7 @@ const runFair = (
     fingerprint = fingerprintOf(sim);
     idle = fingerprint === before ? idle + 1 : 0;
     if (idle < IDLE_DELAYS_MS.length) continue;
-    const last = planner.decide(observe(sim));
+    const last = planner.decide(observe(sim), sim);
     // A timeout has passed during the last delay.
     if (!own.hasFailed && !IDLE_STEPS.has(last.step.do)) {
       idle = 0;
@@ -359,8 +363,8 @@ export const explore = (
   const steps = new Set<Step['do']>();
   const planner: Planner = {
     validate,
-    decide: (state) => {
-      const decision = decide(state);
+    decide: (state, attempts) => {
+      const decision = decide(state, attempts);
       steps.add(decision.step.do);
       return decision;
     },

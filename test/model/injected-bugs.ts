@@ -3,6 +3,7 @@
  * them, so it has to find the damage in the simulated cluster.
  */
 
+import assert from 'node:assert/strict';
 import { peerURL } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Observed } from '../../runtime/core/cluster/observed.ts';
@@ -17,7 +18,9 @@ import {
   BACKUPS_REMAIN,
   BURST,
   backedUpPrelude,
+  MISSING_SECRET,
   QUORUM_LOST,
+  REJECTED_LABEL,
   restorePrelude,
   SETTLES,
   steadyStatePrelude,
@@ -185,13 +188,38 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   },
   'always-the-spec': {
     description: 'every new Pod gets the settings in the spec, whether or not they have served',
-    damage: /ends in waitForMembers/,
+    damage: /have their data, but only 2 serve/,
     observe: ({ quorum, ...observed }) => {
       const { servedSettings: _, ...status } = quorum?.status ?? {};
       return { ...observed, quorum: quorum && { ...quorum, status } };
     },
     sweep: {
       prelude: [...steadyStatePrelude(3), 'claim template=crashing'],
+      edits: [],
+      faults: ['delete pod %'],
+      budget: { faults: 1 },
+    },
+  },
+  'hold-ends-plan': {
+    description: 'a rule that waits keeps all rules below it from running',
+    damage: /have their data, but only 2 serve/,
+    overrideStep: (s) => plan(s.observed).holds[0],
+    sweep: {
+      prelude: [...steadyStatePrelude(3), MISSING_SECRET],
+      edits: [],
+      faults: ['delete pod %'],
+      budget: { faults: 1 },
+    },
+  },
+  'untried-metadata': {
+    description: 'every new Pod gets the labels in the spec, whether or not a Pod has accepted them',
+    damage: /have their data, but only 2 serve/,
+    observe: ({ quorum, ...observed }) => {
+      const { metadata: _, ...servedSettings } = quorum?.status.servedSettings ?? assert.fail();
+      return { ...observed, quorum: quorum && { ...quorum, status: { ...quorum.status, servedSettings } } };
+    },
+    sweep: {
+      prelude: [...steadyStatePrelude(3), REJECTED_LABEL],
       edits: [],
       faults: ['delete pod %'],
       budget: { faults: 1 },
@@ -241,7 +269,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
   },
   'rollback-keeps-new': {
     description: 'an abandoned restore closes its record while the restored member still has its Pod and volume',
-    damage: /the run ends in quorumLost/,
+    damage: /have their data, but only 0 serve/,
     overrideStep: (s, decided) =>
       decided.do === 'GiveUpRestore' && s.quorum?.status.operation !== undefined
         ? { ...decided, pods: [], volumes: [], done: true }
@@ -367,8 +395,8 @@ function bringUpAttempt(s: ClusterState): Step | undefined {
 
 /** The real planner with one broken rule and no invariant checks. */
 export const brokenPlanner = ({ overrideStep: instead, observe }: InjectedBug): Planner => ({
-  decide: (observed) => {
-    const decision = plan(observe?.(observed) ?? observed);
+  decide: (observed, attempts) => {
+    const decision = plan(observe?.(observed) ?? observed, attempts);
     const step = instead?.(decision.clusterState, decision.step);
     return step === undefined ? decision : { ...decision, rule: `broken ${decision.rule}`, step };
   },

@@ -55,6 +55,8 @@ const text = (sim: Simulation): string => {
   const plain = JSON.stringify(
     {
       ...sim,
+      // Steps that keep failing take turns, which is no progress.
+      setbacks: sim.setbacks.map((setback) => `${setback.rule} ${setback.do}`).toSorted(),
       view: sim.view === undefined ? undefined : { ...sim.view, quorum: { ...sim.view.quorum, version: 0 } },
       quorum: sim.quorum === undefined ? undefined : { ...sim.quorum, version: 0 },
       pods: sim.pods.map((pod) => ({

@@ -45,6 +45,9 @@ export const BACKUPS_REMAIN = [
 ] as const;
 export const VOLUMES_BEHIND = [...backedUpPrelude(3), 'recreate missing=2'] as const;
 
+export const MISSING_SECRET = 'claim tls=missing';
+export const REJECTED_LABEL = 'claim label=rejected';
+
 const throughout = true;
 
 const sweep = (
@@ -134,6 +137,18 @@ export const sweeps: readonly Sweep[] = [
       edits: ['claim template=crashing', 'claim template=2', 'claim replicas=4', 'claim replicas=0'],
       faults: ['restart %', 'delete pod %', 'delete volume %', 'fail %'],
     },
+  ),
+  sweep(
+    '3 with a Secret that is missing',
+    [...steadyStatePrelude(3), MISSING_SECRET],
+    { edits: 1, faults: 2, deaths: 1 },
+    { edits: ['claim tls=off', 'claim replicas=4'], faults: ['delete pod %', 'delete volume %', 'fail %'] },
+  ),
+  sweep(
+    '3 with a label that is rejected',
+    [...steadyStatePrelude(3), REJECTED_LABEL],
+    { edits: 1, faults: 2, deaths: 1 },
+    { edits: ['claim label=blue', 'claim replicas=4'], faults: ['delete pod %', 'delete volume %', 'fail %'] },
   ),
   sweep(
     '3 in memory with settings that cannot start',

@@ -11,6 +11,7 @@ import { classify } from '../../runtime/core/cluster/state.ts';
 import type { ObjectName, Placement, Retention, StepOf } from '../../runtime/core/cluster/steps.ts';
 import { volumeRecord } from '../../runtime/core/cluster/volume-record.ts';
 import type { Decision } from '../../runtime/core/plan.ts';
+import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
 import type { Cause } from '../../runtime/core/report/status-input.ts';
 import { seedPodName } from '../../runtime/core/restore/seeding.ts';
@@ -135,7 +136,7 @@ export const newPod = (
   restartHash: hashes.restartHash,
   version: spec.version,
   template: spec.template.spec.containers[0]?.image,
-  metadata: appliedMetadata(member.shape),
+  metadata: metadataRecord(spec.template.metadata),
   verified: undefined,
   memory: member.shape.medium === 'Memory',
   disk: undefined,
@@ -146,6 +147,11 @@ export const newPod = (
   mute: false,
   awaitsEntry: false,
 });
+
+export const REJECTED_LABEL = 'the label is not allowed';
+
+export const hasRejectedLabel = (labels: object | undefined): boolean =>
+  Object.values(labels ?? {}).includes('rejected');
 
 export function* bringUp(
   sim: Simulation,
@@ -167,9 +173,11 @@ export function* bringUp(
     yield;
   }
   const memory = member.shape.medium === 'Memory';
-  if (sim.podRejection !== undefined || sim.namespaceTerminating) {
+  const { spec } = decision.clusterState.slots.find((slot) => slot.member.uid === member.uid)?.member ?? assert.fail();
+  const rejection = hasRejectedLabel(spec.template.metadata.labels) ? REJECTED_LABEL : sim.podRejection;
+  if (rejection !== undefined || sim.namespaceTerminating) {
     if (placement.createVolume || memory) member.recordedPod = undefined;
-    return { reason: 'PodRefused', message: sim.podRejection ?? 'the namespace is being terminated' };
+    return { reason: 'PodRefused', message: rejection ?? 'the namespace is being terminated' };
   }
   if (placement.createVolume && !sim.volumes.some((volume) => volume.name === name)) {
     sim.volumes.push(newVolume(sim, decision, member, placement.incarnation));

@@ -55,8 +55,10 @@ export type Shape = {
   readonly options: EtcdMemberSpec['options'];
   /** Stands in for the entire Pod template. */
   readonly template: string;
-  /** The value of a label that the spec sets on all Pods and volumes. */
+  /** The value of a label that the spec sets on all Pods and volumes. The API server rejects Pods with `rejected`. */
   readonly label: string | undefined;
+  /** The spec asks for peer TLS from a Secret that does not exist. */
+  readonly missingSecret?: boolean;
   readonly storageClassName?: string;
   readonly replaceVolumes?: boolean;
   readonly rebalance?: boolean;
@@ -80,6 +82,7 @@ export const memberSpec = (shape: Shape): EtcdMemberSpec => ({
   version: shape.version,
   storage: { medium: shape.medium, retention: shape.retention, ...omitUndefined({ retainFor: shape.retainFor }) },
   ...omitUndefined({ options: shape.options }),
+  ...(shape.missingSecret === true ? { tls: { peer: { secretName: 'missing' } } } : {}),
   template: {
     metadata: metadataOf(shape),
     spec: { containers: [{ name: 'etcd', image: shape.template }] },
@@ -95,8 +98,8 @@ export const memberSpec = (shape: Shape): EtcdMemberSpec => ({
 });
 
 /** A readable substitute for the real SHA-256 hash. */
-export const restartHash = ({ version, template, options, medium }: Shape): string =>
-  `${version}/${template}${medium}/${JSON.stringify(options ?? {})}`;
+export const restartHash = ({ version, template, options, medium, missingSecret }: Shape): string =>
+  `${version}/${template}${medium}${missingSecret === true ? '+tls' : ''}/${JSON.stringify(options ?? {})}`;
 export const templateHash = (shape: Shape): string => `${restartHash(shape)}/${shape.label ?? ''}`;
 export const appliedMetadata = (shape: Shape): string => metadataRecord(metadataOf(shape));
 

@@ -244,6 +244,10 @@ export const describeStep = (step: Step): string => {
       return `RecordGrowth: ${step.why}`;
     case 'DeleteCopiedSecrets':
       return `DeleteCopiedSecrets from ${step.from}`;
+    case 'CopySigningKeys':
+      return step.do;
+    case 'DeleteHelperPods':
+      return `DeleteHelperPods ${names(step.pods)}`;
     case 'FetchCertificates':
       return `FetchCertificates ${names(step.pods)}`;
     case 'BeginReturn':
@@ -346,6 +350,7 @@ const parseShape = (fields: ReadonlyMap<string, string>): Partial<Shape> => ({
   ...omitUndefined({ storageClassName: fields.get('class') }),
   ...(fields.has('replaceVolumes') ? { replaceVolumes: fields.get('replaceVolumes') !== 'off' } : {}),
   ...(fields.has('rebalance') ? { rebalance: fields.get('rebalance') !== 'off' } : {}),
+  ...(fields.has('tls') ? { missingSecret: fields.get('tls') === 'missing' } : {}),
   ...(fields.has('label') ? { label: fields.get('label') ?? '' } : {}),
   ...(fields.has('snapshotCount') ? { options: { snapshotCount: Number(fields.get('snapshotCount')) } } : {}),
 });

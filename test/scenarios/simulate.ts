@@ -32,9 +32,11 @@ import { type ClusterState, classify } from '../../runtime/core/cluster/state.ts
 import type { BeginOperation, Step } from '../../runtime/core/cluster/steps.ts';
 import { findUnknownMembers, listedIncarnation } from '../../runtime/core/cluster/unknown-members.ts';
 import { volumeRecord } from '../../runtime/core/cluster/volume-record.ts';
+import type { Attempts, Refused } from '../../runtime/core/evaluate.ts';
+import { withOutcome } from '../../runtime/core/evaluate.ts';
 import { findViolation } from '../../runtime/core/invariants.ts';
 import { emptiedStatus, isEmptied, observedAfterEnd } from '../../runtime/core/members/end-operation.ts';
-import { type Decision, plan } from '../../runtime/core/plan.ts';
+import { type Decision, plan, planAgain } from '../../runtime/core/plan.ts';
 import { hasPodOrVolume } from '../../runtime/core/pods/member-predicates.ts';
 import { buildRecoveryOperation, recoveryRecord } from '../../runtime/core/quorum-loss/recovery-record.ts';
 import { withRepair } from '../../runtime/core/repair/repair-budget.ts';
@@ -51,8 +53,10 @@ import {
   changeQuorum,
   deletePod,
   deleteVolume,
+  hasRejectedLabel,
   newVolume,
   postponed,
+  REJECTED_LABEL,
   raiseFloor,
   reachedCluster,
   retainVolume,
@@ -777,8 +781,13 @@ const lastSeenIn = (sim: Simulation): Pick<Observed, 'lastSeen'> => {
 };
 
 /** The controller's view. In steady state it does not read the EtcdCluster or the namespace, so both are unknown. */
+const observeCertificates = ({ members }: Simulation): Pick<Observed, 'certificates'> =>
+  members.some(({ shape }) => shape.missingSecret === true)
+    ? { certificates: [{ role: 'peer', secretName: 'missing', secret: known(undefined), inUse: known(undefined) }] }
+    : {};
+
 export const observe = (sim: Simulation): Observed => {
-  const observed = withUnknownMembers(sim, observedContext(sim));
+  const observed = { ...withUnknownMembers(sim, observedContext(sim)), ...observeCertificates(sim) };
   return mustReadEtcdCluster(observed)
     ? observed
     : {
@@ -1091,6 +1100,8 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       return undefined;
     }
     case 'WriteMetadata':
+      if (step.pods.some(({ labels }) => hasRejectedLabel(labels)))
+        return { reason: 'WriteRefused', message: REJECTED_LABEL };
       for (const { uid, annotations, labels } of [...step.pods, ...step.volumes]) {
         const object = [...sim.pods, ...sim.volumes].find((one) => one.uid === uid);
         const member = labels[LABELS.member];
@@ -1340,7 +1351,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
 const GATHER_MS = 5_000;
 const isIdle = (step: Step): boolean => step.do === 'Wait' || step.do === 'AskHuman' || step.do === 'Settled';
 
-function* record(sim: Simulation, decision: Decision, stepError: Cause | undefined): Generator<void, void> {
+function* record(sim: Simulation, decision: Decision): Generator<void, void> {
   const { clusterState } = decision;
   for (const slot of clusterState.slots) {
     const status = memberStatus(clusterState, slot);
@@ -1348,7 +1359,7 @@ function* record(sim: Simulation, decision: Decision, stepError: Cause | undefin
     writeMember(sim, slot.member.uid, status);
     yield;
   }
-  const due = quorumStatus(decision, stepError);
+  const due = quorumStatus(decision);
   if (due === undefined || (!due.urgent && sim.now % GATHER_MS !== 0)) return;
   writeQuorum(sim, decision, due.status);
 }
@@ -1363,7 +1374,7 @@ export type ReconcileResult = {
  * Plans and validates steps. Only the model checker substitutes another planner, to show that it detects broken rules.
  */
 export type Planner = {
-  readonly decide: (observed: Observed) => Decision;
+  readonly decide: (observed: Observed, attempts: Attempts) => Decision;
   readonly validate: (...of: Parameters<typeof findViolation>) => string | undefined;
 };
 export const REAL_PLANNER: Planner = { decide: plan, validate: findViolation };
@@ -1378,7 +1389,7 @@ export const reconcile = (
   observed: Observed = observe(sim),
   planner: Planner = REAL_PLANNER,
 ): ReconcileResult => {
-  const decision = planner.decide(observed);
+  const decision = planner.decide(observed, { setbacks: sim.setbacks });
   for (const { pod, identity } of decision.clusterState.occupied) {
     if (pod?.etcd.known === true && identity.is === 'verified') sim.revisions[pod.name] = pod.etcd.value.revision;
   }
@@ -1395,11 +1406,13 @@ export const reconcile = (
     }
   };
   const acted = drain(executeStep(sim, decision));
-  if (!acted.done) sim.revisions = {};
+  if (!acted.done) Object.assign(sim, { revisions: {}, setbacks: [] });
   if (!acted.done) return { decision, stepError: undefined, crashed: true };
   const stepError = acted.value;
-  if (isIdle(decision.step) || stepError !== undefined) {
-    if (!drain(record(sim, decision, stepError)).done) return { decision, stepError, crashed: true };
+  sim.setbacks = withOutcome(decision, stepError && { do: decision.step.do, refusal: stepError as Refused });
+  const reported = stepError === undefined ? decision : planAgain(decision, sim.setbacks);
+  if (isIdle(reported.step) || (stepError !== undefined && reported.isRetry === true)) {
+    if (!drain(record(sim, reported)).done) return { decision, stepError, crashed: true };
   }
   if (isIdle(decision.step)) checkServing(sim);
   return { decision, stepError, crashed: false };

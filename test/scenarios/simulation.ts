@@ -4,6 +4,7 @@ import type { EtcdRestoreStatus } from '../../api/generated/etcdrestore.gen.ts';
 import type { RetainedMember } from '../../api/retained-volume.ts';
 import type { Observed, ObservedForeign, ObservedPod, ObservedRestore } from '../../runtime/core/cluster/observed.ts';
 import type { StepOf } from '../../runtime/core/cluster/steps.ts';
+import type { Setback } from '../../runtime/core/evaluate.ts';
 import type { EtcdMember } from '../../runtime/ports/etcd.ts';
 import { type Shape, START } from './notation.ts';
 
@@ -183,6 +184,8 @@ export type Simulation = {
    * crash.
    */
   revisions: Record<string, bigint>;
+  /** The steps that failed last. The controller forgets these in a crash too. */
+  setbacks: readonly Setback[];
   /**
    * Allows stale reads, as when two controller processes act at once. Bootstrap attempts may then overlap, but two
    * clusters must never serve.
@@ -243,6 +246,7 @@ export const emptySimulation = (): Simulation => ({
   unreadable: { etcdCluster: false, namespace: false, etcd: false },
   writes: { member: {}, quorum: 0, budget: 0 },
   revisions: {},
+  setbacks: [],
   slow: false,
   served: [],
   abandoned: [],

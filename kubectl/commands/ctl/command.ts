@@ -45,7 +45,7 @@ const resolveTarget = async (ctx: CommandContext, connection: Connection, name: 
     if (!part.known) throw new CommandError(`Cannot run etcdctl: ${part.missing.why}.`);
   }
   const pods = ifKnown(observed.pods) ?? [];
-  const source = helperSource(name, ifKnown(observed.members) ?? []);
+  const source = helperSource(name, ifKnown(observed.members) ?? [], quorum);
   const members = selectAdoptedTarget(quorum, source, pods) ?? selectEtcdctlTarget(name, namespace, pods);
   if (quorum !== undefined && members !== undefined) return { quorum, members, source };
   throw new CommandError(`No member of ${name} is running. For details: ${connection.kubectl(`etcd explain ${name}`)}`);

@@ -142,7 +142,7 @@ const desiredArchiver = ({ ctx, schedule, cluster, settings }: Scope, { damaged 
   const { clusterID, clusterUID: uid, access } = observed;
   const { status } = caches.quorums.get(namespace, name) ?? {};
   const members = caches.members.byIndex(clusterKey(cluster));
-  const member = helperSource(name, members);
+  const member = helperSource(name, members, caches.quorums.get(namespace, name));
   if (status?.takingOver?.inPlace === true) return { pods: 'keep', condition: WAITING_FOR_JOIN };
   if (clusterID === undefined || member === undefined || (status?.takingOver?.oldMembers ?? []).length > 0) {
     return { pods: 'keep', condition: WAITING_FOR_CLUSTER };

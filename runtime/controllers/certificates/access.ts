@@ -53,6 +53,7 @@ export const secretNames = (cluster: ClusterName, quorum: QuorumConfig): readonl
     peer?.secretName,
     auth?.rootCredentialsSecretName,
     needsPassword(quorum) ? inUseSecretName(cluster.name, 'root') : undefined,
+    auth?.jwt === true ? inUseSecretName(cluster.name, 'jwt') : undefined,
     // Include the client certificate even without mutual TLS: see {@link formerClientCertificate}.
     ...(client === undefined
       ? []
@@ -171,10 +172,10 @@ const inUseView = (
  * Returns why a Secret needed for connections is rejected. It must not reach OpenSSL, which would parse all of it and
  * verify signatures with its keys on every connection, however expensive that is.
  */
-const findRejectedSecret = (certificates: readonly ObservedCertificate[]): string | undefined => {
+const findRejectedSecret = (certificates: readonly ObservedCertificate[], of: CertificateRole): string | undefined => {
   for (const certificate of certificates) {
     const { role, secretName, secret } = certificate;
-    if (role !== 'server' && role !== 'client') continue;
+    if (role !== of) continue;
     const used = inUseOf(certificate) ?? (secret.known ? secret.value : undefined);
     const why = used?.tooLarge ?? used?.unreadable;
     if (why !== undefined) return `Secret ${secretName}: ${why}`;
@@ -203,7 +204,7 @@ const buildTlsConfig = (
   read: ReadSecret,
 ): Pick<Access, 'tls' | 'tlsError'> => {
   if (client === undefined) return { tls: undefined, tlsError: undefined };
-  const refused = findRejectedSecret(certificates);
+  const refused = findRejectedSecret(certificates, 'server');
   if (refused !== undefined) return { tls: undefined, tlsError: refused };
   const ca = bytes(inUseView(cluster, 'server', client.serverSecretName, views), 'ca.crt');
   if (ca === undefined) return { tls: undefined, tlsError: `Secret ${client.serverSecretName} has no ca.crt` };
@@ -215,9 +216,14 @@ const buildTlsConfig = (
   const clientSecret = inUseView(cluster, 'client', own, views);
   const certificate = bytes(clientSecret, 'tls.crt');
   const key = bytes(clientSecret, 'tls.key');
-  return certificate === undefined || key === undefined
-    ? { tls: undefined, tlsError: `Secret ${own} has no client certificate` }
-    : { tls: { ca, certificate, key }, tlsError: undefined };
+  const isUsable =
+    certificate !== undefined &&
+    key !== undefined &&
+    findRejectedSecret(certificates, 'client') === undefined &&
+    clientSecret?.is === 'there' &&
+    read(clientSecret.secret, clientSecret.secret).leaf?.keyMatches === true;
+  // Members that do not require a certificate yet must stay reachable while the new one is missing or wrong.
+  return !isUsable ? { tls: { ca }, tlsError: undefined } : { tls: { ca, certificate, key }, tlsError: undefined };
 };
 
 export const buildAccess = (

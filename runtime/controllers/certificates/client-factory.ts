@@ -133,9 +133,9 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
   };
 
   const factory: EtcdClientFactory = {
-    prepare: async (cluster, quorum) => {
+    prepare: async (cluster, quorum, alsoWatch = []) => {
       const key = clusterKey(cluster);
-      const names = quorum === undefined ? [] : secretNames(cluster, quorum);
+      const names = quorum === undefined ? [] : [...new Set([...secretNames(cluster, quorum), ...alsoWatch])];
       const views =
         names.length === 0 ? new Map<string, SecretView>() : await secrets.follow(key, cluster.namespace, names);
       if (names.length === 0) secrets.forget(key);

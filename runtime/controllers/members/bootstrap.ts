@@ -17,7 +17,7 @@ export const recordAttempt = async (stepCtx: StepContext, step: StepOf<'RecordAt
     phase: 'Bootstrapping',
     bootstrap: { attempt: step.attempt, token: `${uid}-${step.attempt}`, members, startedAt },
     // From now on the volumes are only looked for if this is set.
-    ...omitUndefined({ previousVolumes: previousVolumeNames(decision.clusterState, step) }),
+    ...omitUndefined({ previousVolumes: previousVolumeNames(decision.clusterState, [step]) }),
   });
   return DONE;
 };

@@ -1,11 +1,12 @@
 /** Takes members out of the client Service for a while. They keep voting, and their open connections stay. */
+
 import { ANNOTATIONS, LABELS, ROLE_DIVERTED, ROLE_VOTER } from '../../../api/names.ts';
-import { canDivert } from '../../core/cluster/maintenance.ts';
+import { mayLeaveService } from '../../core/cluster/maintenance.ts';
 import type { Slot } from '../../core/cluster/state.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
-import { canLeaveService } from '../../core/updates/stopping.ts';
+import { MAX_QUICK_DEFRAG_BYTES } from '../../core/defragmentation/connections.ts';
+import { leavesBeforeStopping } from '../../core/updates/stopping.ts';
 import { sleep } from '../../ports/clock.ts';
-import { MAX_HASHED_BYTES } from '../../ports/etcd.ts';
 import { DONE, type Outcome, patchPod, type StepContext } from '../writes.ts';
 
 /** The time for the EndpointSlice controller and kube-proxy, which syncs at most once a second. */
@@ -30,7 +31,10 @@ export const divertBeforeBlocking = async (
   stepCtx: StepContext,
   { pod, inUse }: { readonly pod: ObjectName; readonly inUse: bigint },
 ): Promise<void> => {
-  if (inUse <= MAX_HASHED_BYTES || !canDivert(stepCtx.decision.clusterState, pod.uid)) return;
+  if (inUse <= MAX_QUICK_DEFRAG_BYTES) return;
+  const s = stepCtx.decision.clusterState;
+  const open = s.occupied.filter((slot) => slot.serving && slot.pod?.uid === pod.uid && slot.pod.diverted !== true);
+  if (open.length === 0 || !mayLeaveService(s, open, { forLong: false })) return;
   await setDiverted(stepCtx, pod, true);
   await sleep(stepCtx.ctx.clock, PROPAGATION_MS, stepCtx.signal);
 };
@@ -51,7 +55,7 @@ export const divertBeforeStopping = async (
   slot: Slot | undefined,
 ): Promise<Outcome | undefined> => {
   const { now } = stepCtx.observed;
-  if (slot?.pod === undefined || !canLeaveService(stepCtx.decision.clusterState, slot)) return undefined;
+  if (slot?.pod === undefined || !leavesBeforeStopping(stepCtx.decision.clusterState, slot)) return undefined;
   if (slot.pod.diverted === true) {
     const remainingMs = (slot.pod.divertedAt ?? 0) + PROPAGATION_MS - now;
     // A longer time means that the previous controller's clock was ahead.

@@ -1,10 +1,11 @@
 /** Starts members, and restarts them on the same volume by deleting their Pods. */
+
 import { incarnationName } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Placement, StepOf } from '../../core/cluster/steps.ts';
+import type { Refused } from '../../core/evaluate.ts';
 import { joiningSpec } from '../../core/pods/joining-spec.ts';
 import { type Incarnation, incarnationRefs, memberPod, memberVolume } from '../../core/pods/member-pod.ts';
-import type { Cause } from '../../core/report/status-input.ts';
 import { memoryFill } from '../../core/restore/seeding.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { isKubeError, isRejection, resources } from '../../ports/kube.ts';
@@ -34,7 +35,7 @@ import { clearRequestAnnotation } from './requests.ts';
 const findRejection = async (
   { ctx, observed, signal }: StepContext,
   incarnation: Incarnation,
-): Promise<Cause | undefined> => {
+): Promise<Refused | undefined> => {
   const volume = memberVolume(incarnation);
   if (observed.early?.volumes.some(({ name }) => name === volume?.metadata?.name) === true) return undefined;
   const options = { signal, fieldManager: FIELD_MANAGER };
@@ -50,7 +51,7 @@ const findRejection = async (
   }
 };
 
-const startMember = async (stepCtx: StepContext, placement: Placement): Promise<Cause | undefined> => {
+const startMember = async (stepCtx: StepContext, placement: Placement): Promise<Refused | undefined> => {
   const { ctx, observed, decision } = stepCtx;
   const member = memberToStart(stepCtx, placement.member);
   if (member === undefined) return undefined;
@@ -68,7 +69,7 @@ const startMember = async (stepCtx: StepContext, placement: Placement): Promise<
     isVoter: member.volumes.some(
       (volume) => volume.incarnation === placement.incarnation && volume.memberID !== undefined,
     ),
-    ...omitUndefined({ trust: placement.trust }),
+    ...omitUndefined({ trust: placement.trust, signingKeys: observed.signingKeys }),
     clusterUID: decision.clusterState.quorum?.controllerUID,
     ...(fill === undefined
       ? {}

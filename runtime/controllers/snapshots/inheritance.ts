@@ -48,7 +48,8 @@ export const buildInheriting = async (
   build: (member: EtcdMemberSpec | undefined) => Job,
   signal: AbortSignal,
 ): Promise<Job> => {
-  const member = helperSource(name, caches.members.byIndex(clusterKey({ namespace, name })));
+  const members = caches.members.byIndex(clusterKey({ namespace, name }));
+  const member = helperSource(name, members, caches.quorums.get(namespace, name));
   const job = build(await inheritableSource(kube, namespace, member, build(member).spec?.template.spec, signal));
   const template = nextToArchiver(job.spec?.template ?? {}, caches.archivers.byIndex(namespace));
   return { ...job, spec: { ...job.spec, template } };

@@ -57,7 +57,8 @@ export const observedCluster = (
 ): ObservedCluster | undefined => {
   const quorum = caches.quorums.get(namespace, name);
   if (quorum === undefined) return undefined;
-  const { tls } = quorum.spec;
+  const pending = quorum.status?.pendingTLS ?? [];
+  const tls = pending.includes('Client') ? undefined : quorum.spec.tls;
   const rootSecret = rootSecretName(secrets, { namespace, name }, quorum);
   const uid = quorum.metadata.ownerReferences?.find(({ kind }) => kind === 'EtcdCluster')?.uid;
   const serving = caches.pods
@@ -79,7 +80,7 @@ export const observedCluster = (
     sources: serving.length === 0 && oldMembers.length > 0 ? snapshotFrom : serving,
     access: {
       ...(tls?.client === undefined ? {} : { caSecret: inUseSecretName(name, 'server') }),
-      ...(tls?.client?.operatorClientSecretName === undefined
+      ...(tls?.client?.operatorClientSecretName === undefined || pending.includes('Mutual')
         ? {}
         : { clientSecret: inUseSecretName(name, 'operator-client') }),
       ...omitUndefined({ rootSecret }),

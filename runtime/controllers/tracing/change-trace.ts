@@ -216,57 +216,66 @@ export const createChangeTracer = (ctx: ControllerContext, onEnd: (end: ChangeEn
     return changes.recorded.trace?.traceId;
   };
 
+  type Tracking = {
+    readonly cluster: ClusterName;
+    readonly changes: ReturnType<typeof getTrackedChanges>;
+    readonly reconcile: ReconcileTrace;
+    readonly signal: AbortSignal;
+  };
+
+  /** Starts tracking the change that the step begins, if any, and adds the step to the change that is being observed. */
+  const trackObserved = async ({ cluster, changes, reconcile, signal }: Tracking, begun: Change | undefined) => {
+    if (begun !== undefined) changes.observed = await startTracking(cluster, begun, reconcile.decision, signal);
+    if (changes.observed !== undefined) recordStep(changes.observed, reconcile);
+  };
+
+  /** Follows the change that the EtcdQuorum records. Returns false if the step belongs to none. */
+  const trackRecorded = async ({ cluster, changes, reconcile, signal }: Tracking): Promise<boolean> => {
+    const { decision } = reconcile;
+    const before = recordedChange(decision.clusterState.quorum?.status);
+    const status = ctx.caches.quorums.get(cluster.namespace, cluster.name)?.status;
+    const after = recordedChange(status);
+    // Another process has finished and reported this change.
+    if (changes.recorded !== undefined && changes.recorded.change.id !== before?.id) changes.recorded = undefined;
+    if (before !== undefined && before.id !== after?.id) {
+      const begins = decision.step.do === 'BeginOperation' || decision.step.do === 'RecordAttempt';
+      const ended = changes.recorded ?? (await startTracking(cluster, before, decision, signal));
+      if (!begins) recordStep(ended, reconcile);
+      end(cluster, ended, recordedOutcome(before, decision, status), reconcile.endMs);
+      changes.recorded = undefined;
+      if (!begins) return true;
+    }
+    if (after === undefined) return false;
+    changes.recorded ??= await startTracking(cluster, after, decision, signal);
+    recordStep(changes.recorded, reconcile);
+    return true;
+  };
+
   const recordReconcile = async (
     cluster: ClusterName,
     reconcile: ReconcileTrace,
     signal: AbortSignal,
   ): Promise<void> => {
-    const key = clusterKey(cluster);
-    const changes = getTrackedChanges(key);
-    const { decision, startMs, endMs } = reconcile;
+    const changes = getTrackedChanges(clusterKey(cluster));
+    const tracking = { cluster, changes, reconcile, signal };
+    const { decision } = reconcile;
     const { clusterState, step } = decision;
-    const before = recordedChange(clusterState.quorum?.status);
-    const status = ctx.caches.quorums.get(cluster.namespace, cluster.name)?.status;
-    const after = recordedChange(status);
-
-    if (changes.observed !== undefined) {
-      const outcome = observedOutcome(changes.observed.change, clusterState);
-      if (outcome !== undefined) {
-        end(cluster, changes.observed, outcome, startMs);
-        changes.observed = undefined;
-      }
+    const outcome = changes.observed && observedOutcome(changes.observed.change, clusterState);
+    if (changes.observed !== undefined && outcome !== undefined) {
+      end(cluster, changes.observed, outcome, reconcile.startMs);
+      changes.observed = undefined;
     }
-    if (changes.observed?.change.kind === 'Deletion' || (step.do === 'Teardown' && step.of === 'cluster')) {
+    const isDeleting = changes.observed?.change.kind === 'Deletion';
+    if (isDeleting || (step.do === 'Teardown' && step.of === 'cluster')) {
       // Deleting the cluster ends every other change.
       changes.recorded = undefined;
-      const deletion = changes.observed?.change.kind === 'Deletion' ? undefined : changeStartedBy(decision);
-      if (deletion !== undefined) changes.observed = await startTracking(cluster, deletion, decision, signal);
-      if (changes.observed !== undefined) recordStep(changes.observed, reconcile);
-      return;
+      return trackObserved(tracking, isDeleting ? undefined : changeStartedBy(decision));
     }
-    // Another process has finished and reported this change.
-    if (changes.recorded !== undefined && changes.recorded.change.id !== before?.id) changes.recorded = undefined;
-    const begins = step.do === 'BeginOperation' || step.do === 'RecordAttempt';
-    if (before !== undefined && before.id !== after?.id) {
-      const ended = changes.recorded ?? (await startTracking(cluster, before, decision, signal));
-      if (!begins) recordStep(ended, reconcile);
-      end(cluster, ended, recordedOutcome(before, decision, status), endMs);
-      changes.recorded = undefined;
-      if (!begins) return;
-    }
-    if (after !== undefined) {
-      changes.recorded ??= await startTracking(cluster, after, decision, signal);
-      recordStep(changes.recorded, reconcile);
-      return;
-    }
+    if (await trackRecorded(tracking)) return;
     // A defragmentation or restart that is postponed has not started, and would otherwise count as a change on every
     // reconcile.
     const waits = (step.do === 'DefragmentAsked' || step.do === 'DeletePods') && reconcile.outcome === 'early';
-    if (changes.observed === undefined && !waits) {
-      const begun = changeStartedBy(decision);
-      if (begun !== undefined) changes.observed = await startTracking(cluster, begun, decision, signal);
-    }
-    if (changes.observed !== undefined) recordStep(changes.observed, reconcile);
+    return trackObserved(tracking, changes.observed === undefined && !waits ? changeStartedBy(decision) : undefined);
   };
 
   return {

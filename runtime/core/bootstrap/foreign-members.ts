@@ -3,10 +3,12 @@
  * created them, and they may hold the cluster's data. If a new cluster were bootstrapped next to them, the same
  * Services would route to both.
  */
+
 import { LABELS, parseOrdinal } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedForeign } from '../cluster/observed.ts';
-import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { listedIncarnation } from '../cluster/unknown-members.ts';
@@ -99,14 +101,12 @@ export const waitForEtcdMembers = (s: ClusterState): Step => {
       ? `waiting for Crossplane to recreate ${missing.join(', ')}`
       : 'delete them unless their data is needed';
   const objects = describeObjects(s.observed.foreign.filter(isLeftover));
-  return wait(
-    'EtcdMemberMissing',
-    `${objects} may hold data of this cluster, but there is no EtcdMember for them; ${next}`,
-    RETRY_MS,
-  );
+  const message = `${objects} may hold data of this cluster, but there is no EtcdMember for them; ${next}`;
+  return { ...wait('EtcdMemberMissing', message, RETRY_MS), rank: 'cause', needsUser: missing.length === 0 };
 };
 
 export const foreignMembers: Rule = {
+  holdsBack: 'OtherMembers',
   whileSuspended: 'report',
   evaluate: (s) => {
     const { quorum, clusterID, occupied, observed } = s;

@@ -2,11 +2,13 @@
  * Handles the volumes of a StatefulSet that ran etcd under this cluster's name. Its clients are likely to reach the new
  * cluster at their old address, and would take an empty database for theirs.
  */
+import { wait } from '../cluster/hold.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
-import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import type { Guard } from '../cluster/rule.ts';
+import { RETRY_MS } from '../cluster/rule.ts';
 import type { ClusterState, Unbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { formCluster } from './rules.ts';
+import { isHold } from '../cluster/steps.ts';
 
 /**
  * A StatefulSet names its volumes TEMPLATE-NAME-ORDINAL and gives them the labels of its selector. Few templates have a
@@ -33,9 +35,14 @@ export const looksForPreviousVolumes = ({ spec, status }: ObservedQuorum): boole
  * The value of `status.previousVolumes`, which a failed read leaves as it is. Only the start of an empty cluster sets it,
  * because one that resumes from its own volumes lacks nothing.
  */
-export const previousVolumeNames = ({ observed, quorum }: ClusterState, step?: Step): string[] | undefined => {
+export const previousVolumeNames = (
+  { observed, quorum }: ClusterState,
+  steps: readonly Step[] = [],
+): string[] | undefined => {
   const [found, recorded] = [observed.previousVolumes, quorum?.status.previousVolumes];
-  const startsEmpty = step?.do === 'RecordAttempt' || (step?.do === 'AskHuman' && step.reason === 'VolumesExist');
+  const startsEmpty = steps.some(
+    (step) => step.do === 'RecordAttempt' || (isHold(step) && step.reason === 'VolumesExist'),
+  );
   if (found === undefined || (recorded === undefined && !startsEmpty)) return undefined;
   return found.known ? [...found.value] : recorded;
 };
@@ -50,11 +57,10 @@ export const previousVolumesWarning = (s: ClusterState): string | undefined => {
     : `this cluster started empty, but ${describe(names)}: restore that data, or set spec.storage.ifExists to Ignore`;
 };
 
-export const waitForPreviousVolumes: Rule<Unbootstrapped> = {
-  whileSuspended: 'skip',
-  evaluate: (s) => {
+export const waitForPreviousVolumes: Guard<Unbootstrapped> = {
+  before: (s, step) => {
     const found = s.observed.previousVolumes;
-    if (found === undefined || formCluster.evaluate(s)?.do !== 'RecordAttempt') return undefined;
+    if (found === undefined || step.do !== 'RecordAttempt') return undefined;
     if (!found.known) return wait('Bootstrapping', `the namespace's volumes cannot be listed: ${found.why}`, RETRY_MS);
     if (s.quorum.spec.ifVolumesExist !== 'Wait') return undefined;
     return {

@@ -3,11 +3,12 @@
 import type { EtcdQuorumBootstrap } from '../../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedPod, ObservedVolume } from '../cluster/observed.ts';
-import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Slot, Unbootstrapped } from '../cluster/state.ts';
 import { majority } from '../cluster/state.ts';
-import type { ObjectName, Placement, Step } from '../cluster/steps.ts';
+import type { Step } from '../cluster/steps.ts';
 import { volumeRecord } from '../cluster/volume-record.ts';
 import { bootstrapConfig } from '../pods/member-config.ts';
 import { allPods, allVolumes, checkMemberSpecs, isTerminal, placement, wasBegun } from '../pods/member-predicates.ts';
@@ -141,6 +142,71 @@ const whyNotBootstrapped = (pods: readonly ObservedPod[]): string => {
     : `${ran}, but the operator cannot reach ${unreachable}`;
 };
 
+/** Cleans up after the previous attempt, if there was one, and records the next. */
+const beginAttempt = (s: Unbootstrapped, previous: EtcdQuorumBootstrap | undefined): Step => {
+  const { etcdCluster, namespaceTerminating } = s.observed;
+  const { replicas } = s.quorum.spec;
+  // The EtcdCluster may hold the only record that a cluster existed, and nothing may start while it or the namespace is
+  // being deleted.
+  if (!etcdCluster.known) return wait('Bootstrapping', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
+  if (!namespaceTerminating.known)
+    return wait('Bootstrapping', `the namespace cannot be read: ${namespaceTerminating.why}`, RETRY_MS);
+  const served = allPods(s).find(({ verifiedContainer }) => verifiedContainer !== undefined);
+  if (served !== undefined)
+    return wait('ClusterUnreachable', `${served.name} has served this cluster and is not responding`, RETRY_MS);
+  const clear = clearAttempt(s, previous?.abandoned ?? 'the EtcdQuorum has no record of this bootstrap attempt');
+  if (clear !== undefined) return clear;
+  if (replicas === 0) return wait('Paused', 'the cluster is not bootstrapped until replicas is raised');
+  if (!etcdCluster.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
+  return newAttempt(s, replicas, (previous?.attempt ?? 0) + 1);
+};
+
+const abandonIfBroken = (s: ClusterState, attempt: EtcdQuorumBootstrap): Step | undefined => {
+  const foreign = describeForeignObjects(s);
+  if (foreign !== undefined) return { do: 'AbandonAttempt', reason: 'ForeignMembers', why: foreign };
+  // An attempt starts only after all Pods and volumes of the previous one are gone, so this indicates that something
+  // went wrong. Two concurrent attempts would bootstrap two clusters.
+  const others = [...allPods(s), ...allVolumes(s)].filter(({ name }) => !belongsToAttempt(attempt, name));
+  const [why] = [
+    ...others.map(({ name }) => `${name} belongs to another attempt`),
+    ...attempt.members.flatMap(({ name, incarnation }) => {
+      const slot = s.slots.find(({ member }) => member.name === name);
+      return slot === undefined ? `EtcdMember ${name} is gone` : (attemptFailure(s, slot, incarnation) ?? []);
+    }),
+  ];
+  return why === undefined ? undefined : { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why };
+};
+
+const startMembers = (s: ClusterState, attempt: EtcdQuorumBootstrap): Step | undefined => {
+  const members = attempt.members.flatMap(({ name, incarnation }) =>
+    s.slots.filter(({ member }) => member.name === name).map((slot) => ({ slot, incarnation })),
+  );
+  const refused = checkMemberSpecs(members.map(({ slot }) => slot));
+  if (refused !== undefined) return refused;
+  const placements = members.flatMap(({ slot, incarnation }) => {
+    const config = slot.pod === undefined ? bootstrapConfig(s, slot, incarnation) : undefined;
+    const createVolume = !slot.wantsMemoryStorage && !wasBegun(slot, incarnation);
+    return config === undefined ? [] : placement(slot, incarnation, config, createVolume);
+  });
+  if (placements.length > 0) return { do: 'BringUp', why: `bootstrap attempt ${attempt.attempt}`, placements };
+  const pods = members.flatMap(({ slot: { pod } }) => (pod && isTerminal(pod) && !pod.deleting ? named(pod) : []));
+  const why = 'the Pod terminated and is being recreated on its volume';
+  return pods.length === 0 ? undefined : { do: 'DeletePods', reason: 'Restarting', why, pods };
+};
+
+const awaitElection = (s: ClusterState, { members }: EtcdQuorumBootstrap): Step => {
+  // A new attempt would get the same certificates.
+  const failure = handshakeFailure(s);
+  if (failure !== undefined) return wait(failure.reason, failure.message, RETRY_MS);
+  const { now } = s.observed;
+  const running = s.occupied.filter(({ pod }) => pod?.container.state === 'running').length;
+  const since = Math.max(...allPods(s).map(({ container }) => container.startedAt ?? now));
+  if (running === members.length && now - since > ELECTION_TIMEOUT_MS)
+    return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: whyNotBootstrapped(allPods(s)) };
+  const message = `${running} of ${members.length} members are running`;
+  return wait('Bootstrapping', message, running > 0 ? BOOTSTRAP_RECHECK_MS : RETRY_MS);
+};
+
 /**
  * Runs one recorded bootstrap attempt at a time. The record fixes the size and member names before any Pod exists, and
  * they are not read from the spec again. An attempt that loses a Pod or volume is abandoned, because new names or a
@@ -149,85 +215,10 @@ const whyNotBootstrapped = (pods: readonly ObservedPod[]): string => {
 export const formCluster: Rule<Unbootstrapped> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
-    const { quorum, observed } = s;
-    const replicas = quorum.spec.replicas;
-    const attempt = quorum.status.bootstrap;
+    const attempt = s.quorum.status.bootstrap;
     const exists = recordIfBootstrapped(s, attempt);
     if (exists !== undefined) return exists;
-
-    if (attempt === undefined || attempt.abandoned !== undefined) {
-      const why = attempt?.abandoned ?? 'the EtcdQuorum has no record of this bootstrap attempt';
-      // The EtcdCluster may hold the only record that a cluster existed, and nothing may start while it or the
-      // namespace is being deleted.
-      if (!observed.etcdCluster.known)
-        return wait('Bootstrapping', `the EtcdCluster cannot be read: ${observed.etcdCluster.why}`, RETRY_MS);
-      if (!observed.namespaceTerminating.known) {
-        return wait('Bootstrapping', `the namespace cannot be read: ${observed.namespaceTerminating.why}`, RETRY_MS);
-      }
-      const served = allPods(s).find(({ verifiedContainer }) => verifiedContainer !== undefined);
-      if (served !== undefined) {
-        return wait('ClusterUnreachable', `${served.name} has served this cluster and is not responding`, RETRY_MS);
-      }
-      const clear = clearAttempt(s, why);
-      if (clear !== undefined) return clear;
-      if (replicas === 0) return wait('Paused', 'the cluster is not bootstrapped until replicas is raised');
-      if (!observed.etcdCluster.value.exists) return wait('Creating', 'the EtcdCluster does not exist');
-      return newAttempt(s, replicas, (attempt?.attempt ?? 0) + 1);
-    }
-
-    const foreign = describeForeignObjects(s);
-    if (foreign !== undefined) return { do: 'AbandonAttempt', reason: 'ForeignMembers', why: foreign };
-    // An attempt starts only after all Pods and volumes of the previous one are gone, so this indicates that something
-    // went wrong. Two concurrent attempts would bootstrap two clusters.
-    const [other] = [...allPods(s), ...allVolumes(s)].filter(({ name }) => !belongsToAttempt(attempt, name));
-    if (other !== undefined) {
-      return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: `${other.name} belongs to another attempt` };
-    }
-
-    const placements: Placement[] = [];
-    const terminated: ObjectName[] = [];
-    let running = 0;
-    for (const { name, incarnation } of attempt.members) {
-      const slot = s.slots.find(({ member }) => member.name === name);
-      const why = slot === undefined ? `EtcdMember ${name} is gone` : attemptFailure(s, slot, incarnation);
-      if (slot === undefined || why !== undefined) {
-        return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: why ?? `EtcdMember ${name} is gone` };
-      }
-      const { pod } = slot;
-      const config = bootstrapConfig(s, slot, incarnation);
-      if (pod === undefined && config !== undefined) {
-        placements.push(placement(slot, incarnation, config, !slot.wantsMemoryStorage && !wasBegun(slot, incarnation)));
-      } else if (pod !== undefined && isTerminal(pod) && !pod.deleting) {
-        terminated.push(named(pod));
-      } else if (pod?.container.state === 'running') {
-        running += 1;
-      }
-    }
-    const refused = checkMemberSpecs(
-      s.slots.filter(({ member }) => attempt.members.some(({ name }) => name === member.name)),
-    );
-    if (refused !== undefined) return refused;
-    if (placements.length > 0) return { do: 'BringUp', why: `bootstrap attempt ${attempt.attempt}`, placements };
-    if (terminated.length > 0) {
-      return {
-        do: 'DeletePods',
-        reason: 'Restarting',
-        why: 'the Pod terminated and is being recreated on its volume',
-        pods: terminated,
-      };
-    }
-    const complete = running === attempt.members.length;
-    const since = Math.max(...allPods(s).map(({ container }) => container.startedAt ?? observed.now));
-    // A new attempt would get the same certificates.
-    const failure = handshakeFailure(s);
-    if (failure !== undefined) return wait(failure.reason, failure.message, RETRY_MS);
-    if (complete && observed.now - since > ELECTION_TIMEOUT_MS) {
-      return { do: 'AbandonAttempt', reason: 'BootstrapRestarted', why: whyNotBootstrapped(allPods(s)) };
-    }
-    return wait(
-      'Bootstrapping',
-      `${running} of ${attempt.members.length} members are running`,
-      running > 0 ? BOOTSTRAP_RECHECK_MS : RETRY_MS,
-    );
+    if (attempt === undefined || attempt.abandoned !== undefined) return beginAttempt(s, attempt);
+    return abandonIfBroken(s, attempt) ?? startMembers(s, attempt) ?? awaitElection(s, attempt);
   },
 };

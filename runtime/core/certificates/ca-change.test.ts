@@ -5,7 +5,7 @@ import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import type { CertificateRole, ObservedCA, ObservedCertificate, ObservedSecret } from '../cluster/trust.ts';
 import { findViolation } from '../invariants.ts';
-import { deleteStoppedOutdatedPods } from '../updates/rollout.ts';
+import { deleteStoppedOutdatedPods } from '../rollout/restarts.ts';
 import { certificateToUse, currentCaRotation, dropObsoleteCAs, findCertificateBlocker } from './ca-change.ts';
 
 const NOW = Date.UTC(2030, 0, 1);
@@ -121,6 +121,9 @@ const held = secret('a', 'old', ['old']);
 const heldWithBoth = secret('a', 'old', ['new', 'old']);
 const offered = secret('b', 'new', ['new']);
 
+const firstBlocker = (s: ClusterState) =>
+  s.observed.certificates?.flatMap((observed) => findCertificateBlocker(s, observed) ?? [])[0];
+
 describe("the members' next certificate", () => {
   test('is initially the one in the source Secret', () => {
     assert.equal(summarize(certificateToUse(clusterState(certificate('peer', held, undefined)))), 'begin a <old>');
@@ -128,11 +131,8 @@ describe("the members' next certificate", () => {
 
   test('is rejected if etcd would reject it, but one that is already in use does not block repairs', () => {
     const weak = { ...held, leaf: held.leaf && { ...held.leaf, rejected: 'it is signed with SHA-1' } };
-    assert.equal(
-      findCertificateBlocker(clusterState(certificate('peer', weak, undefined)))?.reason,
-      'CertificateUnreadable',
-    );
-    assert.equal(findCertificateBlocker(clusterState(certificate('peer', weak, weak), OLD)), undefined);
+    assert.equal(firstBlocker(clusterState(certificate('peer', weak, undefined)))?.reason, 'CertificateUnreadable');
+    assert.equal(firstBlocker(clusterState(certificate('peer', weak, weak), OLD)), undefined);
     const renewed = secret('a2', 'old', ['old']);
     assert.equal(
       summarize(certificateToUse(clusterState(certificate('peer', renewed, weak), OLD))),
@@ -169,7 +169,7 @@ describe("the members' next certificate", () => {
     for (const broken of [undefined, secret('b', 'new', ['new'], NOW - 1)]) {
       const s = clusterState(certificate('peer', broken, held), OLD, OLD);
       assert.equal(certificateToUse(s), undefined);
-      assert.equal(findCertificateBlocker(s), undefined);
+      assert.equal(firstBlocker(s), undefined);
     }
   });
 
@@ -177,8 +177,8 @@ describe("the members' next certificate", () => {
     for (const gone of [undefined, secret('a', 'old', ['old'], NOW - 1)]) {
       const s = clusterState(certificate('peer', offered, gone), OLD, OLD);
       assert.equal(certificateToUse(s), undefined);
-      assert.equal(findCertificateBlocker(s)?.reason, 'CaChangedAtOnce');
-      assert.match(findCertificateBlocker(s)?.message ?? '', /demo-0-aaaaa, demo-1-aaaaa/);
+      assert.equal(firstBlocker(s)?.reason, 'CaChangedAtOnce');
+      assert.match(firstBlocker(s)?.message ?? '', /demo-0-aaaaa, demo-1-aaaaa/);
     }
   });
 

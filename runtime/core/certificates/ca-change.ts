@@ -11,27 +11,29 @@
 
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { InUsePurpose } from '../../../api/names.ts';
-import { known } from '../cluster/fact.ts';
+import type { Hold } from '../cluster/hold.ts';
 import type { ObservedPod, ObservedUserSecrets } from '../cluster/observed.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
+import type { Usable } from '../cluster/trust.ts';
 import {
   type CertificateRole,
   certificateProblem,
+  currentCertificate,
   inUseOf,
   isClientRole,
   type ObservedCA,
   type ObservedCertificate,
   type ObservedInUse,
   type ObservedLeaf,
-  type ObservedSecret,
   trustAnchor,
   trustBundle,
   trustedCAs,
+  usable,
 } from '../cluster/trust.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
+import { hasOutdatedTrust } from '../rollout/restarts.ts';
 import { statefulSetMembers } from '../takeover/state/old-pods.ts';
-import { hasOutdatedTrust } from '../updates/rollout.ts';
 
 export const PURPOSES = {
   server: 'server',
@@ -52,31 +54,12 @@ const DEBOUNCE_MS = 15_000;
 /** The part of the cluster state that is needed to evaluate certificates. */
 type CertificateState = Pick<ClusterState, 'observed'>;
 
-type Usable = ObservedSecret & { readonly leaf: ObservedLeaf };
-const usable = (secret: ObservedSecret | undefined): Usable | undefined =>
-  secret?.leaf === undefined ? undefined : { ...secret, leaf: secret.leaf };
-
 /** The certificate in the source Secret, if it is usable. */
 const sourceCertificate = ({ observed }: CertificateState, certificate: ObservedCertificate): Usable | undefined =>
   certificate.secret.known &&
   certificateProblem(certificate, observed.cluster, observed.namespace, observed.now) === undefined
     ? usable(certificate.secret.value)
     : undefined;
-
-/**
- * The certificate that members currently mount, if it is usable, regardless of whether the others trust it. One that
- * current etcd releases reject still counts, because members may run an older release that accepts it and must remain
- * repairable.
- */
-const currentCertificate = ({ observed }: CertificateState, certificate: ObservedCertificate): Usable | undefined => {
-  const current = usable(inUseOf(certificate));
-  if (current === undefined) return undefined;
-  const leaf = { ...current.leaf, rejected: undefined };
-  const candidate = { ...certificate, secret: known({ ...current, type: 'Opaque', leaf }) };
-  return certificateProblem(candidate, observed.cluster, observed.namespace, observed.now) === undefined
-    ? current
-    : undefined;
-};
 
 const isSameChain = ({ leaf: a }: Usable, { leaf: b }: Usable): boolean =>
   a.fingerprint === b.fingerprint && a.intermediates === b.intermediates;
@@ -203,34 +186,28 @@ export const takenCopy = ({
       }
     : undefined;
 
-/** Why no member can start: neither the certificate in use nor the one in the source Secret is usable. */
-export const findCertificateBlocker = (s: ClusterState): Pick<StepOf<'AskHuman'>, 'reason' | 'message'> | undefined => {
-  const { cluster, namespace, now, certificates = [] } = s.observed;
-  for (const certificate of certificates) {
-    const { inUse, secretName, role } = certificate;
-    // Members start without these two.
-    if (role === 'consumer' || role === 'gateway') continue;
-    if (!inUse.known)
-      return {
-        reason: 'SecretUnread',
-        message: `cannot read the operator's copy of Secret ${secretName}: ${inUse.why}`,
-      };
-    const taken = takenCopy(certificate);
-    if (taken !== undefined) return taken;
-    if (currentCertificate(s, certificate) !== undefined) continue;
-    const problem = certificateProblem(certificate, cluster, namespace, now);
-    if (problem !== undefined) return problem;
-    const offer = sourceCertificate(s, certificate);
-    const anchor = offer === undefined ? undefined : trustAnchor(offer);
-    const pods = anchor === undefined ? [] : podsRejecting(s, role, anchor);
-    if (anchor !== undefined && pods.length > 0) {
-      return {
-        reason: 'CaChangedAtOnce',
-        message: `Secret ${secretName}: its certificate is issued by ${anchor.subject}, which is not trusted by ${pods.map(({ name }) => name).join(', ')}, and their current certificate is lost or has expired: put a certificate from the old CA into the Secret, with both CAs in ca.crt`,
-      };
-    }
-  }
-  return undefined;
+/** Why a member cannot start with this certificate: neither the one in use nor the one in the source Secret is usable. */
+export const findCertificateBlocker = (
+  s: ClusterState,
+  certificate: ObservedCertificate,
+): Pick<Hold, 'reason' | 'message'> | undefined => {
+  const { cluster, namespace, now } = s.observed;
+  const { inUse, secretName, role } = certificate;
+  // Members start without these two.
+  if (role === 'consumer' || role === 'gateway') return undefined;
+  if (!inUse.known)
+    return { reason: 'SecretUnread', message: `cannot read the operator's copy of Secret ${secretName}: ${inUse.why}` };
+  if (currentCertificate(s, certificate) !== undefined) return undefined;
+  const problem = takenCopy(certificate) ?? certificateProblem(certificate, cluster, namespace, now);
+  if (problem !== undefined) return problem;
+  const offer = sourceCertificate(s, certificate);
+  const anchor = offer === undefined ? undefined : trustAnchor(offer);
+  const pods = anchor === undefined ? [] : podsRejecting(s, role, anchor);
+  if (anchor === undefined || pods.length === 0) return undefined;
+  return {
+    reason: 'CaChangedAtOnce',
+    message: `Secret ${secretName}: its certificate is issued by ${anchor.subject}, which is not trusted by ${pods.map(({ name }) => name).join(', ')}, and their current certificate is lost or has expired: put a certificate from the old CA into the Secret, with both CAs in ca.crt`,
+  };
 };
 
 // Rotation progress

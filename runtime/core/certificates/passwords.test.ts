@@ -4,9 +4,11 @@ import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { parseObserved } from '../../../test/scenarios/notation.ts';
 import { known, unknown } from '../cluster/fact.ts';
 import type { Observed, ObservedAuth } from '../cluster/observed.ts';
+import { classify } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { findViolation } from '../invariants.ts';
 import { plan } from '../plan.ts';
+import { restartConfig } from '../pods/member-config.ts';
 
 const HEALTHY = [
   'formed c1',
@@ -17,23 +19,32 @@ const HEALTHY = [
 
 type AuthSpec = { readonly enabled: boolean } | undefined;
 
-const inTls = (config: string | undefined): string | undefined => config?.replaceAll('"http:', '"https:');
+/** Healthy members that serve clients with TLS. */
+const withTls = (healthy: Observed): Observed => {
+  const tls = { client: { secretName: 'server', mutual: false } };
+  const s = classify({
+    ...healthy,
+    members: healthy.members.map((member) => ({ ...member, spec: { ...member.spec, tls } })),
+  });
+  const members = s.slots.map((slot) => ({
+    ...slot.member,
+    pods: slot.member.pods.map((pod) => ({ ...pod, config: restartConfig(s, slot, pod.incarnation)?.text })),
+  }));
+  return { ...healthy, members };
+};
 
 const observed = (
   auth: ObservedAuth,
   etcdCluster: AuthSpec,
   recorded: boolean,
-  served: 'tls' | 'clear' = 'clear',
+  served: 'tls' | 'clear' = 'tls',
 ): Observed => {
-  const healthy = parseObserved(HEALTHY);
+  const healthy = served === 'tls' ? withTls(parseObserved(HEALTHY)) : parseObserved(HEALTHY);
   const { quorum } = healthy;
   assert.ok(quorum);
   return {
     ...healthy,
-    members: healthy.members.map((member) => ({
-      ...member,
-      pods: member.pods.map((pod) => ({ ...pod, config: served === 'tls' ? inTls(pod.config) : pod.config })),
-    })),
+
     quorum: {
       ...quorum,
       spec: {
@@ -79,6 +90,17 @@ describe('authentication', () => {
               }
     const all = ['KeepPassword', 'EnableAuth', 'ChangePassword', 'DisableAuth', 'RecordAuth', 'AskHuman', 'Settled'];
     for (const one of all) assert.ok(steps.has(one as Step['do']), `${one} is reached`);
+  });
+
+  it('is not enabled while members serve without the TLS in the spec, which would lock the operator out', () => {
+    const auth: ObservedAuth = {
+      password: { known: true },
+      kept: known('alone'),
+      accepted: 'password',
+      enabled: known(false),
+    };
+    const stepWith = (served: 'tls' | 'clear') => plan(observed(auth, { enabled: true }, false, served)).step.do;
+    assert.deepEqual([stepWith('clear'), stepWith('tls')], ['Wait', 'EnableAuth']);
   });
 
   it('has invariants that block setting a password that is in no Secret', () => {

@@ -4,25 +4,24 @@
  */
 
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import type { Reason } from '../../../api/reasons.ts';
+import type { Hold } from '../cluster/hold.ts';
+import { ALL_BUT_RUNNING, wait } from '../cluster/hold.ts';
 import type { ObservedAuth } from '../cluster/observed.ts';
-import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import type { Guard } from '../cluster/rule.ts';
+import { RETRY_MS, type Rule } from '../cluster/rule.ts';
 import {
   type Bootstrapped,
   type ClusterState,
   isBootstrapped,
   isHealthyVoter,
-  isUnbootstrapped,
   type Listed,
   type Recorded,
 } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { openToClients, stopCopy } from '../members/identity.ts';
-import { pause } from '../members/restart.ts';
 import { allPods } from '../pods/member-predicates.ts';
-import { formFromSnapshot } from '../restore/rules.ts';
 import { isAdopted } from '../takeover/state/old-members.ts';
 import { statefulSetMembers } from '../takeover/state/old-pods.ts';
+import { holdForSecret } from './secret-hold.ts';
 
 /** Whether the controller sends no password, because members serve plaintext and the spec does not allow that. */
 const withholdsPassword = (s: ClusterState): boolean =>
@@ -41,10 +40,7 @@ const restoredFrom = ({ operation, recovered = [], restored, authEnabled }: Etcd
   return authEnabled === true ? undefined : restored?.uri;
 };
 
-const describeLockout = (
-  s: ClusterState,
-  auth: ObservedAuth,
-): { readonly reason: Reason; readonly message: string } => {
+const describeLockout = (s: ClusterState, auth: ObservedAuth): Pick<Hold, 'reason' | 'message'> => {
   const { enabled, rootCredentialsSecretName: secret } = s.quorum?.spec.auth ?? {};
   const from = restoredFrom(s.quorum?.status ?? {});
   const reset = isBootstrapped(s) ? '' : '. If it is lost, set spec.auth.resetRootPasswordOnRestore';
@@ -78,7 +74,7 @@ const passwordProblem = ({
   password,
   kept,
   isCopyTaken,
-}: ObservedAuth): { readonly reason: Reason; readonly message: string } | undefined => {
+}: ObservedAuth): Pick<Hold, 'reason' | 'message'> | undefined => {
   if (!password.known) return { reason: password.reason, message: password.why };
   if (isCopyTaken && !kept.known) return { reason: 'SecretTaken', message: kept.why };
   return password.tooLong === undefined ? undefined : { reason: 'SecretTooLarge', message: password.tooLong };
@@ -94,34 +90,26 @@ const holdNewCluster = (s: Recorded, auth: ObservedAuth): Step | undefined => {
   const isEmpty = spec.restore === undefined && spec.takeover === undefined;
   if (!isNew || !isEmpty || spec.auth?.enabled !== true || spec.replicas === 0) return undefined;
   const problem = passwordProblem(auth);
-  if (problem === undefined) return undefined;
-  const { reason, message } = problem;
-  return reason === 'SecretMissing' || reason === 'SecretUnread'
-    ? wait(reason, message, reason === 'SecretUnread' ? RETRY_MS : undefined)
-    : { do: 'AskHuman', reason, message };
+  return problem && holdForSecret(s, problem);
 };
+
+const LOCKOUT = ALL_BUT_RUNNING.filter((work) => work !== 'Bootstrap');
 
 /**
  * Requires manual action if etcd rejects every password. The controller then cannot query the members, which must not
  * be mistaken for quorum loss.
  */
 export const checkPassword: Rule<Recorded> = {
+  // A restore into a new cluster goes on during a lockout, because the user may answer it by naming other data.
+  holdsBack: ({ observed }) => (observed.auth?.accepted === 'none' ? LOCKOUT : ['Bootstrap']),
+  traits: () => ({ rank: 'cause' }),
   whileSuspended: 'report',
-  about: 'Certificates',
-  // As long as the stored copy works, no repair has to wait for a new generated password.
-  deferOnFailure: (s) => isBootstrapped(s) && s.observed.auth?.accepted !== 'none',
   evaluate: (s) => {
     const { auth } = s.observed;
     if (auth === undefined) return undefined;
     const isMissing = !auth.password.known && auth.password.reason === 'SecretMissing';
     if (isMissing && s.quorum.spec.auth?.generatePassword === true) return { do: 'KeepPassword', as: 'generated' };
-    if (auth.accepted !== 'none') return holdNewCluster(s, auth);
-    // The user may respond by restoring other data, or by allowing the restore to reset the password.
-    const restart = isUnbootstrapped(s) ? formFromSnapshot.evaluate(s) : undefined;
-    if (restart?.do === 'AbandonRestore') return restart;
-    // A Pod that was restored with a copied volume still has the original's password.
-    const meanwhile = isBootstrapped(s) ? (stopCopy(s) ?? pause.evaluate(s)) : undefined;
-    return meanwhile ?? { do: 'AskHuman', ...describeLockout(s, auth) };
+    return auth.accepted === 'none' ? { do: 'AskHuman', ...describeLockout(s, auth) } : holdNewCluster(s, auth);
   },
 };
 
@@ -131,56 +119,63 @@ const hasOtherTokenType = (s: Recorded): boolean =>
     ({ pod }) => pod?.config !== undefined && /^auth-token:/m.test(pod.config) !== (s.quorum.spec.auth?.jwt === true),
   );
 
-const nextAuthStep = (s: Recorded, auth: ObservedAuth): Step | undefined => {
-  const { quorum } = s;
-  const wanted = quorum.spec.auth?.enabled === true;
-  const recorded = quorum.status.authEnabled === true;
-  if (!auth.enabled.known) {
-    return wanted === recorded
-      ? undefined
-      : wait(
-          'ConfiguringAuth',
-          `cannot determine whether authentication is enabled in etcd: ${auth.enabled.why}`,
-          RETRY_MS,
-        );
-  }
-  const isEnabled = auth.enabled.value;
-  if (!wanted) {
-    if (isEnabled && quorum.spec.auth !== undefined) return { do: 'DisableAuth' };
-    if (isEnabled) {
-      return {
-        do: 'AskHuman',
-        reason: 'AuthRequiredNotConfigured',
-        message: 'authentication is enabled in etcd, but the spec does not set auth: set auth.enabled to true or false',
-      };
-    }
-    return recorded ? { do: 'RecordAuth', enabled: false } : undefined;
-  }
-  // According to the spec root has no password, and etcd has accepted the controller's certificate.
-  if (isEnabled && quorum.spec.auth?.rootCredentialsSecretName === undefined)
-    return recorded ? undefined : { do: 'RecordAuth', enabled: true };
-  const inForce = isEnabled && auth.accepted === 'password';
-  const problem = inForce && auth.password.known ? undefined : passwordProblem(auth);
-  // Authentication was disabled outside the operator, and the controller cannot re-enable it.
-  if (problem !== undefined && !isEnabled && recorded) return { do: 'RecordAuth', enabled: false };
-  if (problem !== undefined) return { do: 'AskHuman', ...problem };
-  if (!auth.kept.known) {
-    return inForce && recorded
-      ? undefined
-      : wait('ConfiguringAuth', `cannot read the operator's copy of the root password: ${auth.kept.why}`, RETRY_MS);
-  }
-  // Save the new password in the controller's own Secret before setting it in etcd, so that it is still known after a
-  // crash between the two steps, even if the source Secret changes.
-  if (!inForce && auth.kept.value === 'missing') return { do: 'KeepPassword', as: 'next' };
-  if (!isEnabled && hasOtherTokenType(s))
-    return wait('ConfiguringAuth', 'not all members issue the type of token that the spec asks for yet', RETRY_MS);
-  if (!isEnabled) return { do: 'EnableAuth', again: recorded };
-  if (!inForce) return { do: 'ChangePassword' };
-  if (auth.kept.value !== 'alone') return { do: 'KeepPassword', as: 'inForce' };
-  return recorded ? undefined : { do: 'RecordAuth', enabled: true };
+const disableAuth = ({ quorum: { spec, status } }: Recorded, isEnabled: boolean): Step | undefined => {
+  if (!isEnabled) return status.authEnabled === true ? { do: 'RecordAuth', enabled: false } : undefined;
+  if (spec.auth !== undefined) return { do: 'DisableAuth' };
+  return {
+    do: 'AskHuman',
+    reason: 'AuthRequiredNotConfigured',
+    message: 'authentication is enabled in etcd, but the spec does not set auth: set auth.enabled to true or false',
+  };
 };
 
-/** Runs after all repair rules, so that no repair waits for a password. */
+/**
+ * Saves a new password in the controller's own Secret before it is set in etcd, so that it is still known after a crash
+ * between the two steps, even if the source Secret changes.
+ */
+const storeNewPassword = (auth: ObservedAuth): Step | undefined => {
+  const problem = passwordProblem(auth);
+  if (problem !== undefined) return { do: 'AskHuman', ...problem };
+  if (!auth.kept.known) return waitForStoredPassword(auth.kept.why);
+  return auth.kept.value === 'missing' ? { do: 'KeepPassword', as: 'next' } : undefined;
+};
+
+const waitForStoredPassword = (why: string): Step =>
+  wait('ConfiguringAuth', `cannot read the operator's copy of the root password: ${why}`, RETRY_MS);
+
+const enableAuth = (s: Recorded, auth: ObservedAuth): Step | undefined => {
+  const again = s.quorum.status.authEnabled === true;
+  // Authentication was disabled outside the operator, and the controller cannot re-enable it.
+  if (again && passwordProblem(auth) !== undefined) return { do: 'RecordAuth', enabled: false };
+  const stored = storeNewPassword(auth);
+  if (stored !== undefined) return stored;
+  // The rollout that comes with these settings may be held back or rolled back.
+  if (withholdsPassword(s)) return wait('ConfiguringAuth', 'not all members serve clients with TLS yet', RETRY_MS);
+  if (hasOtherTokenType(s))
+    return wait('ConfiguringAuth', 'not all members issue the type of token that the spec asks for yet', RETRY_MS);
+  return { do: 'EnableAuth', again };
+};
+
+const keepAuthEnabled = ({ quorum: { spec, status } }: Recorded, auth: ObservedAuth): Step | undefined => {
+  const record: Step | undefined = status.authEnabled === true ? undefined : { do: 'RecordAuth', enabled: true };
+  // According to the spec root has no password, and etcd has accepted the controller's certificate.
+  if (spec.auth?.rootCredentialsSecretName === undefined) return record;
+  if (auth.accepted !== 'password' || !auth.password.known) return storeNewPassword(auth) ?? { do: 'ChangePassword' };
+  if (!auth.kept.known) return record && waitForStoredPassword(auth.kept.why);
+  return auth.kept.value === 'alone' ? record : { do: 'KeepPassword', as: 'inForce' };
+};
+
+const nextAuthStep = (s: Recorded, auth: ObservedAuth): Step | undefined => {
+  const { spec, status } = s.quorum;
+  const isWanted = spec.auth?.enabled === true;
+  if (!auth.enabled.known) {
+    const message = `cannot determine whether authentication is enabled in etcd: ${auth.enabled.why}`;
+    return isWanted === (status.authEnabled === true) ? undefined : wait('ConfiguringAuth', message, RETRY_MS);
+  }
+  if (!isWanted) return disableAuth(s, auth.enabled.value);
+  return auth.enabled.value ? keepAuthEnabled(s, auth) : enableAuth(s, auth);
+};
+
 export const configureAuth: Rule<Listed> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
@@ -195,14 +190,12 @@ export const configureAuth: Rule<Listed> = {
 };
 
 /** Enables authentication in a new cluster before its first member joins the client Service. */
-export const secureNewCluster: Rule<Bootstrapped> = {
-  whileSuspended: 'skip',
-  evaluate: (s) => {
+export const secureNewCluster: Guard<Bootstrapped> = {
+  before: (s) => {
     const { auth } = s.observed;
     const { spec, status } = s.quorum;
     if (auth === undefined || spec.auth?.enabled !== true || status.authEnabled === true) return undefined;
     const isNew = status.phase === 'Bootstrapping' && !allPods(s).some(({ voterRole }) => voterRole);
-    if (!isNew || withholdsPassword(s) || openToClients.evaluate(s) === undefined) return undefined;
-    return nextAuthStep(s, auth);
+    return isNew && !withholdsPassword(s) ? nextAuthStep(s, auth) : undefined;
   },
 };

@@ -1,11 +1,13 @@
 /** Rules that keep members from starting with unusable certificates and deliver new certificates to them. */
 
-import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import type { Hold } from '../cluster/hold.ts';
+import { NOTHING, wait } from '../cluster/hold.ts';
+import type { Rule } from '../cluster/rule.ts';
 import { type ClusterState, isBootstrapped, type Listed, type Recorded } from '../cluster/state.ts';
-import type { Step, StepOf } from '../cluster/steps.ts';
+import type { Step } from '../cluster/steps.ts';
 import { certificateProblem, inUseOf, type ObservedCertificate } from '../cluster/trust.ts';
-import { lockConfig, openToClients, stopWrongData } from '../members/identity.ts';
 import { gatewayCertificate, hasForeignGatewayCA, hasGatewayCopy } from '../pods/json-gateway.ts';
+import { needsCertificate } from '../rollout/state/inputs.ts';
 import {
   certificateToUse,
   currentCaRotation,
@@ -15,6 +17,7 @@ import {
   dropObsoleteCAs,
   findCertificateBlocker,
 } from './ca-change.ts';
+import { holdForSecret } from './secret-hold.ts';
 
 /** How long a new cluster waits for the gateway's certificate after the same issuer has signed the operator's. */
 const GATEWAY_ISSUANCE_MS = 30_000;
@@ -30,7 +33,7 @@ const waitForGatewayCertificate = (s: Recorded, gateway: ObservedCertificate): S
   const { cluster, namespace, now, certificates } = s.observed;
   const problem = certificateProblem(gateway, cluster, namespace, now);
   if (problem === undefined || hasGatewayCopy(s) || s.occupied.length > 0) return undefined;
-  if (s.quorum.spec.tls?.client?.source === 'Secret') return stopFor(problem);
+  if (s.quorum.spec.tls?.client?.source === 'Secret') return holdForSecret(s, problem);
   // The user did not ask for this certificate, and the issuer may never sign one without a common name.
   const operator = certificates?.find(({ role }) => role === 'client')?.inUse;
   const remainingMs =
@@ -38,43 +41,45 @@ const waitForGatewayCertificate = (s: Recorded, gateway: ObservedCertificate): S
   return remainingMs > 0 ? wait(problem.reason, problem.message, remainingMs) : undefined;
 };
 
-const nextStep = (s: Recorded): Step | undefined => {
-  const gateway = gatewayCertificate(s);
-  const required = certificateToUse(
-    s,
-    s.observed.certificates?.filter((one) => one !== gateway),
-  );
-  if (required !== undefined || gateway === undefined) return required;
+const nextGatewayStep = (s: Recorded, gateway: ObservedCertificate): Step | undefined => {
   if (!isBootstrapped(s)) return gatewayStep(s, gateway) ?? waitForGatewayCertificate(s, gateway);
   // The first copy for a running cluster is left to copyGatewayCertificate.
   const isInUse = inUseOf(gateway) !== undefined || s.occupied.some(({ pod }) => pod?.trust?.gateway === true);
   return isInUse ? gatewayStep(s, gateway) : undefined;
 };
 
-const stopFor = ({ reason, message }: Pick<StepOf<'AskHuman'>, 'reason' | 'message'>): Step =>
-  reason === 'SecretMissing' || reason === 'SecretUnread'
-    ? wait(reason, message, reason === 'SecretUnread' ? RETRY_MS : undefined)
-    : { do: 'AskHuman', reason, message };
+/** A certificate that the spec only adds holds back nothing here, because no member's next Pod needs it. */
+const holdForCertificates = (s: Recorded, unusable: readonly ObservedCertificate[]): Hold | undefined => {
+  const needed = unusable.find(
+    ({ role }) => !isBootstrapped(s) || s.slots.some(({ member }) => needsCertificate(member.spec.tls, role)),
+  );
+  const certificate = needed ?? unusable[0];
+  const problem = certificate && findCertificateBlocker(s, certificate);
+  if (problem === undefined) return undefined;
+  const hold = holdForSecret(s, problem);
+  return needed === undefined
+    ? { ...hold, rank: 'progress', isUnapplied: true, holdsBack: NOTHING }
+    : { ...hold, holdsBack: 'Certificates' };
+};
 
 /**
- * Runs before all rules that start, stop or add members, which need valid certificates, and before the quorum loss
- * check, because members with an expired certificate do not respond either.
- *
- * Running members keep running, and started members are still opened to clients. A paused cluster needs no certificate.
- * A Secret change triggers the next reconcile. As long as members have a usable certificate, a bad one in the source
- * Secret is only reported.
+ * Copies the certificates for the members. As long as they have a usable one, a bad one in the source Secret is only
+ * reported. A paused cluster needs no certificate.
  */
 export const useCertificates: Rule<Recorded> = {
   whileSuspended: 'report',
-  about: 'Certificates',
+  // The members go on with the copies that they have.
+  holdsBack: ['Bootstrap', 'Rollout'],
+  traits: () => ({ rank: 'cause' }),
   evaluate: (s) => {
-    if (s.quorum.spec.replicas === 0) return undefined;
-    const problem = findCertificateBlocker(s);
-    if (problem === undefined) return nextStep(s);
-    const meanwhile = isBootstrapped(s)
-      ? (stopWrongData.evaluate(s) ?? lockConfig.evaluate(s) ?? openToClients.evaluate(s))
-      : undefined;
-    return meanwhile ?? stopFor(problem);
+    const { certificates } = s.observed;
+    if (certificates === undefined || s.quorum.spec.replicas === 0) return undefined;
+    const gateway = gatewayCertificate(s);
+    const unusable = certificates.filter((certificate) => findCertificateBlocker(s, certificate) !== undefined);
+    const others = certificates.filter((certificate) => certificate !== gateway && !unusable.includes(certificate));
+    const hold = holdForCertificates(s, unusable);
+    if (hold?.holdsBack === 'Certificates') return hold;
+    return certificateToUse(s, others) ?? (gateway && nextGatewayStep(s, gateway)) ?? hold;
   },
 };
 
@@ -92,6 +97,7 @@ export const collectCaChanges: Rule<Listed> = {
 
 /** Copies the gateway's certificate for a running cluster, whose members get it when they next restart. */
 export const copyGatewayCertificate: Rule<Listed> = {
+  isOptional: true,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const gateway = gatewayCertificate(s);
@@ -99,8 +105,8 @@ export const copyGatewayCertificate: Rule<Listed> = {
   },
 };
 
-/** Runs last, so that no other rule has to wait for kubelets and clients. */
 export const waitForNewCertificates: Rule<Listed> = {
+  holdsBack: ['Rollout'],
   whileSuspended: 'skip',
   evaluate: (s) => {
     const change = currentCaRotation(s);

@@ -86,7 +86,9 @@ const rootSecretNames = (cluster: string): readonly string[] => [
 const isClusterSecret = (secret: Stored<Secret>, cluster: string): boolean => {
   const { name, labels } = secret.metadata;
   const issued = CERTIFICATE_PURPOSES.map((purpose) => certificateSecretName(cluster, purpose));
-  const copies = [...CERTIFICATE_PURPOSES, 'store' as const].map((purpose) => inUseSecretName(cluster, purpose));
+  const copies = [...CERTIFICATE_PURPOSES, 'store' as const, 'jwt' as const].map((purpose) =>
+    inUseSecretName(cluster, purpose),
+  );
   return secret.type === IN_USE_TYPE
     ? labels?.[LABELS.cluster] === cluster && [...copies, ...rootSecretNames(cluster)].includes(name)
     : isIssued(secret, cluster) && [...issued, ...caSecretNames(cluster)].includes(name);

@@ -1,8 +1,10 @@
 /** Builds status conditions from their new values and the previous conditions. */
+
 import type { ConditionDetails, ConditionType } from '../../../api/conditions.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { withoutControls } from '../../../api/util/plain-text.ts';
 import type { Instant } from './fact.ts';
+import type { Observed } from './observed.ts';
 
 export type ConditionStatus = 'True' | 'False' | 'Unknown';
 
@@ -58,3 +60,13 @@ export const buildConditions = (
       observedGeneration: generation,
     };
   });
+
+/** Whether the condition has been False for this long. Unlike a timer, this outlasts a restart of the controller. */
+export const hasBeenFalseFor = (
+  { quorum, now }: Pick<Observed, 'quorum' | 'now'>,
+  type: ConditionType,
+  ms: number,
+): boolean => {
+  const condition = quorum?.status.conditions?.find((candidate) => candidate.type === type);
+  return condition?.status === 'False' && now - Date.parse(condition.lastTransitionTime) >= ms;
+};

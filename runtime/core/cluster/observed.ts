@@ -11,7 +11,6 @@ import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/et
 import type { EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { MemberRequest } from '../../../api/names.ts';
-import type { Reason } from '../../../api/reasons.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
 import type { EtcdMemberStatus as EtcdAnswer, EtcdHashKv, EtcdMembership } from '../../ports/etcd.ts';
 import type { PeerGreeting } from '../../ports/peers.ts';
@@ -19,6 +18,7 @@ import type { KnownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { OwnArchive } from '../store/sources.ts';
 import type { Fact, Instant } from './fact.ts';
+import type { SecretReason, SeedReason } from './hold-reasons.ts';
 import type { Latencies } from './latency.ts';
 import type { CertificateRole, ObservedCertificate, Trust } from './trust.ts';
 
@@ -102,7 +102,7 @@ export type ObservedVolumeNode = {
 };
 
 export type SeedProblem = {
-  readonly reason: Reason;
+  readonly reason: SeedReason;
   /** The step that failed. Absent if the Pod cannot start, or its report is missing or invalid. */
   readonly exit?: { readonly step: string; readonly exitCode: number };
   /** The step's own name for its error. */
@@ -488,7 +488,7 @@ export type RestoreSource =
     }
   | {
       readonly is: 'unknown';
-      readonly reason: Reason;
+      readonly reason: SeedReason;
       readonly why: string;
       /** Whether the snapshot can never be resolved, which makes waiting pointless. */
       readonly never: boolean;
@@ -528,6 +528,26 @@ export type ObservedUnlabelled = {
 /** Why a CA rotation waits for the EtcdUsers: for cert-manager, for their Secrets, or for clients to load them. */
 export type ObservedUserSecrets = { readonly waitingFor: 'issuer' | 'secrets' | 'clients'; readonly recheckMs: number };
 
+export type PodRejection = { readonly reason: 'PodRefused' | 'Unschedulable'; readonly message: string };
+
+/** The key with which the members of one revision sign JWTs. */
+export type ObservedSigningKey = {
+  /** Its name in the controller's copy.  */
+  readonly id: string;
+  /** False if only the current revision uses it. */
+  readonly isInSpec: boolean;
+  /** Why the key in the user's Secret is unusable. */
+  readonly problem: { readonly reason: SecretReason; readonly message: string } | undefined;
+  /** `outdated` means that the user's Secret has another key that is usable. */
+  readonly copy: 'missing' | 'outdated' | 'usable';
+};
+
+export type ObservedSigningKeys = {
+  readonly keys: readonly ObservedSigningKey[];
+  /** Whether the controller may write its copy, and whether that has keys of revisions that are gone. */
+  readonly copy: 'unavailable' | 'hasObsoleteKeys' | 'tidy';
+};
+
 export type Observed = {
   readonly namespace: string;
   readonly cluster: string;
@@ -547,8 +567,10 @@ export type Observed = {
   };
   /** Sorted by member. Absent in simulations, which check no image. */
   readonly imageChecks?: readonly ObservedImageCheck[] | undefined;
-  /** Set to plan without a change of settings that the checks before a restart have rejected. */
-  readonly isChangeRefused?: true;
+  /** By revision, why the API server has just rejected a dry run of a member's Pod. Only tried before such a Pod is needed. */
+  readonly rejected?: { readonly current?: PodRejection; readonly update?: PodRejection };
+  /** Absent unless the spec or the current revision uses JWTs. */
+  readonly signingKeys?: ObservedSigningKeys | undefined;
   /** Sorted by kind and name. */
   readonly foreign: readonly ObservedForeign[];
   /**

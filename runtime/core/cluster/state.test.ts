@@ -93,7 +93,10 @@ describe('the PodDisruptionBudget', () => {
     });
     for (const observed of [parseObserved(raised), suspended, adding])
       assert.deepEqual(plan(observed).step, { do: 'SetBudget', minAvailable: 2 });
-    assert.equal(plan(adding).rule, 'continueChange');
+    assert.deepEqual(
+      plan(adding).holds.map(({ rule }) => rule),
+      ['continueChange'],
+    );
   });
 
   it('makes up for a voter on a failed node until its Pod is no longer ready', () => {

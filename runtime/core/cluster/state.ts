@@ -5,11 +5,13 @@
 
 import { hasPeerURL, incarnationName, seedPodNameFor } from '../../../api/names.ts';
 import type { EtcdMember } from '../../ports/etcd.ts';
+import { assignRevisions } from '../rollout/state/assignment.ts';
+import type { Rollout } from '../rollout/state/rollout.ts';
+import { findRollout } from '../rollout/state/rollout.ts';
 import type { Fact } from './fact.ts';
 import { known, knownOr, unknown } from './fact.ts';
 import type { Observed, ObservedMember, ObservedPod, ObservedQuorum, ObservedVolume } from './observed.ts';
 import { currentSeeding } from './seeding-view.ts';
-import { assignSettings, findChange, type SettingsChange } from './settings.ts';
 import { type CertificateRole, type Trust, trustBundle, trustedCAs } from './trust.ts';
 
 /** Whether a running member has the data that it is expected to have. */
@@ -25,7 +27,7 @@ export type Identity =
     };
 
 export type Slot = {
-  /** Its spec and hashes are those for its next Pod, which may be the settings that last served. See settings.ts. */
+  /** Its spec and hashes are those for its next Pod, which may be the current revision's. See rollout/state. */
   readonly member: ObservedMember;
   /** Token of the current incarnation. Undefined while the slot is empty. */
   readonly incarnation: string | undefined;
@@ -62,8 +64,8 @@ export type ClusterState = {
   readonly leaderID: string | undefined;
   /** The CAs that a member must trust if it starts now. */
   readonly trust: Trust;
-  /** Undefined if the spec has the settings that last served, or if none have served yet. */
-  readonly change: SettingsChange | undefined;
+  /** Undefined if the spec needs no other Pods than the current revision, or if none has been recorded yet. */
+  readonly rollout: Rollout | undefined;
 };
 
 /** The EtcdQuorum, which holds the controller's records, exists. */
@@ -400,8 +402,8 @@ export const classify = (gathered: Observed): ClusterState => {
   const clusterID = resolveClusterID(gathered);
   const observed = normalize(gathered, clusterID);
   const asWritten = observed.members.map((member) => classifySlot(observed, member, clusterID));
-  const change = findChange(observed, asWritten, clusterID);
-  const slots = change === undefined ? asWritten : assignSettings(observed, change, asWritten);
+  const rollout = findRollout(observed, asWritten, clusterID);
+  const slots = clusterID === undefined ? asWritten : assignRevisions(observed, rollout, asWritten);
   return {
     observed,
     quorum: observed.quorum,
@@ -410,7 +412,7 @@ export const classify = (gathered: Observed): ClusterState => {
     occupied: slots.filter(({ incarnation }) => incarnation !== undefined),
     leaderID: resolveLeader(slots, observed, clusterID),
     trust: buildTrust(observed),
-    change,
+    rollout,
   };
 };
 

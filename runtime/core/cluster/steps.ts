@@ -5,17 +5,17 @@
  */
 
 import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
-import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
+import type { Trial } from '../rollout/state/rollout.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { Instant } from './fact.ts';
+import type { Hold } from './hold.ts';
 import type { ObservedDefrag } from './observed.ts';
-import type { Trial } from './settings.ts';
 import type { SurgeRecords } from './surge.ts';
 import type { CertificateRole, Trust } from './trust.ts';
 
@@ -133,18 +133,7 @@ export type BeginOperation = {
 };
 
 export type Step =
-  /** Waits for a change. `recheckMs` is set if no watch would report it. */
-  | {
-      readonly do: 'Wait';
-      readonly reason: Reason;
-      readonly message: string;
-      readonly recheckMs?: number;
-      readonly details?: ConditionDetails;
-      /** The wait is usually over in a moment, so the status shows it only if it lasts. */
-      readonly isBrief?: true;
-    }
-  /** Reports that manual action is required, and does nothing until then. */
-  | { readonly do: 'AskHuman'; readonly reason: Reason; readonly message: string; readonly details?: ConditionDetails }
+  | Hold
   | { readonly do: 'Settled' }
 
   /**
@@ -244,7 +233,9 @@ export type Step =
    * which is cleaned up.
    */
   | { readonly do: 'MakeVolumeEarly'; readonly member: string }
-  /** Deletes placeholder and image check Pods, and early volumes that no member has used. */
+  /** Deletes image check Pods. */
+  | { readonly do: 'DeleteHelperPods'; readonly pods: readonly ObjectName[] }
+  /** Deletes placeholder Pods, and early volumes that no member has used. */
   | { readonly do: 'DeleteEarly'; readonly pods: readonly ObjectName[]; readonly volumes: readonly ObjectName[] }
   | { readonly do: 'Promote'; readonly target: string; readonly memberID: string }
   /** Updates the peer URL of a member, which keeps its ID. Idempotent. */
@@ -306,6 +297,8 @@ export type Step =
       readonly do: 'WriteMetadata';
       readonly pods: readonly (ObjectName & MetadataPatch)[];
       readonly volumes: readonly (ObjectName & MetadataPatch)[];
+      /** The EtcdMember whose next Pod must pass a dry run with the new labels and annotations first. */
+      readonly starts?: string;
     }
   /** Creates a Pod on the node of each of these members that runs the new image. The names are deterministic. */
   | { readonly do: 'CheckImage'; readonly members: readonly string[] }
@@ -596,6 +589,8 @@ export type Step =
       /** The new CA, for the Event. Only set while switching to a certificate from another CA. */
       readonly caSubject?: string | undefined;
     }
+  /** Rewrites the controller's copy of the keys that sign JWTs, which are not part of the step. Idempotent. */
+  | { readonly do: 'CopySigningKeys' }
   /** Deletes the copied Secrets that the controller wrote or cert-manager issued for the cluster in namespace `from`. */
   | { readonly do: 'DeleteCopiedSecrets'; readonly from: string }
   /** Updates a Pod annotation so that kubelets refresh the certificates now instead of within a minute. Idempotent. */
@@ -640,7 +635,9 @@ export type Step =
     };
 
 /** The variant of {@link Step} with this name. */
-export type StepOf<Do extends Step['do']> = Extract<Step, { readonly do: Do }>;
+export type StepOf<Do extends Step['do']> = Do extends Hold['do'] ? Hold : Extract<Step, { readonly do: Do }>;
+
+export const isHold = (step: Step): step is Hold => step.do === 'Wait' || step.do === 'AskHuman';
 
 /** Whether the step changes anything. */
-export const isAction = (step: Step): boolean => !['Wait', 'AskHuman', 'Settled'].includes(step.do);
+export const isAction = (step: Step): boolean => !isHold(step) && step.do !== 'Settled';

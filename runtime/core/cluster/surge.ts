@@ -36,7 +36,7 @@ export const hasNodeForMember = ({ observed }: ClusterState): boolean =>
 
 /** Whether a member is removed before its successor joins if there is no room for a stand-in. */
 export const mayRemoveFirst = (s: ClusterState, { purpose }: Pick<Surge, 'purpose'>): boolean =>
-  (purpose === 'Deletion' || (purpose === 'Rollout' && (hasNodeForMember(s) || s.change?.failure !== undefined))) &&
+  (purpose === 'Deletion' || (purpose === 'Rollout' && (hasNodeForMember(s) || s.rollout?.state === 'RolledBack'))) &&
   (s.quorum?.spec.replicas ?? 0) > 1 &&
   // The new storage class may be what the stand-in failed on, in which case the successor would fail too.
   s.quorum?.spec.replaceVolumes !== true;

@@ -2,9 +2,12 @@
  * Validates a cluster's TLS Secrets before any Pod starts with them. An adapter parses each Secret, and this file
  * defines what it must contain.
  */
+
 import { clientServiceHost, peerServiceName } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Fact, Instant } from './fact.ts';
+import { known } from './fact.ts';
+import type { SecretReason } from './hold-reasons.ts';
 import { summarizeNames, tooManyTrusted } from './trust-limits.ts';
 
 /** Who presents a certificate to whom. */
@@ -106,7 +109,7 @@ export type ObservedCertificate = {
 };
 
 export type CertificateProblem = {
-  readonly reason: Reason;
+  readonly reason: SecretReason;
   readonly message: string;
   readonly role: CertificateRole;
 };
@@ -195,7 +198,7 @@ export const certificateProblem = (
   now: Instant,
 ): CertificateProblem | undefined => {
   const { role, secretName, secret } = certificate;
-  const problem = (reason: Reason, what: string): CertificateProblem => ({
+  const problem = (reason: SecretReason, what: string): CertificateProblem => ({
     reason,
     role,
     message: `Secret ${secretName}, which holds the certificate that ${ROLE_DESCRIPTIONS[role]}: ${what}`,
@@ -373,4 +376,26 @@ export const expiredInUse = (
     };
   }
   return undefined;
+};
+
+export type Usable = ObservedSecret & { readonly leaf: ObservedLeaf };
+export const usable = (secret: ObservedSecret | undefined): Usable | undefined =>
+  secret?.leaf === undefined ? undefined : { ...secret, leaf: secret.leaf };
+
+/**
+ * The certificate that members currently mount, if it is usable, regardless of whether the others trust it. One that
+ * current etcd releases reject still counts, because members may run an older release that accepts it and must remain
+ * repairable.
+ */
+export const currentCertificate = (
+  { observed }: { readonly observed: { readonly cluster: string; readonly namespace: string; readonly now: Instant } },
+  certificate: ObservedCertificate,
+): Usable | undefined => {
+  const current = usable(inUseOf(certificate));
+  if (current === undefined) return undefined;
+  const leaf = { ...current.leaf, rejected: undefined };
+  const candidate = { ...certificate, secret: known({ ...current, type: 'Opaque', leaf }) };
+  return certificateProblem(candidate, observed.cluster, observed.namespace, observed.now) === undefined
+    ? current
+    : undefined;
 };

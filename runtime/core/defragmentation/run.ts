@@ -6,6 +6,7 @@
 import type { EtcdDefragMember } from '../../../api/generated/etcddefrag.gen.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
+import { CHANGES } from '../cluster/hold.ts';
 import { handOver, ongoingWork } from '../cluster/maintenance.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
 import type { Rule } from '../cluster/rule.ts';
@@ -78,7 +79,7 @@ const defragmentMember = (
   if (clampSize(space.size) < (member.dbSizeBefore ?? 0)) return record(defragmented(member, now, space.size));
   const why = `${member.name} is about to be defragmented and will not respond during that time`;
   return (
-    handOver(s, target, all, why) ??
+    handOver(s, target.id, why) ??
     closeConnections(s, target.slot) ?? {
       do: 'DefragmentAsked',
       defrag,
@@ -96,6 +97,7 @@ const hasToWait = (s: Listed): boolean =>
   activeAlarms(s).some(({ alarm }) => alarm === 'CORRUPT');
 
 export const defragment: Rule<Listed> = {
+  holdsBack: CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const defrag = nextDefrag(s.observed.defrags ?? []);

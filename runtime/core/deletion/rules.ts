@@ -3,8 +3,9 @@
 import { LABELS } from '../../../api/names.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
 import { parseAgeMs } from '../../../api/util/age.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedMember, ObservedVolume } from '../cluster/observed.ts';
-import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName, Retention, Step } from '../cluster/steps.ts';
 import { allPods } from '../pods/member-predicates.ts';
@@ -131,6 +132,7 @@ const releaseMembers = (slots: readonly Slot[]): Step => {
  * member was created for, not its current owner.
  */
 export const deleteCluster: Rule = {
+  holdsBack: 'Deletion',
   whileSuspended: 'act',
   evaluate: (s) => {
     const { namespaceTerminating, etcdCluster } = s.observed;

@@ -9,8 +9,9 @@ import { LABELS } from '../../../api/names.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
 import { needsDowngrade, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { type Instant, known } from '../cluster/fact.ts';
+import { NOTHING, wait } from '../cluster/hold.ts';
 import type { ObservedRetained } from '../cluster/observed.ts';
-import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
@@ -140,6 +141,7 @@ const reassignVolumes = (s: Recorded, retained: readonly ObservedRetained[]): St
 };
 
 export const bringBack: Rule<Recorded> = {
+  holdsBack: 'RetainedVolumes',
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { bootstrap, returning } = s.quorum.status;
@@ -177,6 +179,7 @@ const isExpired =
     !deleting && until !== undefined && until <= now;
 
 export const deleteExpired: Rule = {
+  holdsBack: ({ quorum }) => (quorum === undefined ? 'Deletion' : NOTHING),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { retained, now } = s.observed;
@@ -191,5 +194,4 @@ export const deleteExpired: Rule = {
       Math.max(RETRY_MS, Math.min(MAX_EXPIRY_RECHECK_MS, next - now)),
     );
   },
-  deferOnFailure: ({ quorum }) => quorum !== undefined,
 };

@@ -29,6 +29,7 @@ export const restartedPods = (step: Step): readonly ObjectName[] => {
     case 'ScaleDownStatefulSet':
     case 'StopWrongData':
     case 'DeleteEarly':
+    case 'DeleteHelperPods':
     case 'Retire':
     case 'EndOperation':
     case 'AbandonRecovery':

@@ -4,12 +4,15 @@
  * only then do the members stop. The block is stored with the data, and is lifted once the archive is open again.
  * etcd 3.5 has no block that is safe, so its archive stays open.
  */
+
 import type { ArchiveStatus } from '../../../api/backup/archive.ts';
 import { allIsolateAlarms } from '../cluster/alarms.ts';
-import { type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
+import { MEMBERSHIP_AND_CHANGES, wait } from '../cluster/hold.ts';
+import { type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import { type ClusterState, isListed, type Listed } from '../cluster/state.ts';
-import { pause } from '../members/restart.ts';
+import { podsToPause } from '../members/restart.ts';
 import { allPods } from '../pods/member-predicates.ts';
+import { isPaused } from '../takeover/state/old-members.ts';
 
 /** More than the longest flush interval. A store that is down must not keep a cluster from stopping or serving. */
 export const CLOSE_TIMEOUT_MS = 60_000;
@@ -32,13 +35,14 @@ const isDeleting = ({ quorum, observed: { etcdCluster } }: Listed): boolean =>
   quorum.closeRequested === true && etcdCluster.known && etcdCluster.value.exists && etcdCluster.value.deleting;
 
 export const closeArchive: Rule = {
+  holdsBack: (s) => (isPaused(s) ? 'Pause' : 'Deletion'),
   whileSuspended: 'skip',
   evaluate: (s) => {
     if (!isListed(s) || s.quorum.status.operation !== undefined || allPods(s).every(({ deleting }) => deleting))
       return undefined;
     const { archive, now } = s.observed;
-    const stop = pause.evaluate(s);
-    const reason = stop?.do === 'DeletePods' ? 'Paused' : isDeleting(s) ? 'Deleting' : undefined;
+    const pods = podsToPause(s);
+    const reason = pods.length > 0 ? 'Paused' : isDeleting(s) ? 'Deleting' : undefined;
     if (reason === undefined || archive?.status === undefined) return undefined;
     const { uri, finalRevision } = archive.status;
     const { writesBlockedAt } = s.quorum.status;
@@ -55,13 +59,14 @@ export const closeArchive: Rule = {
         : wait(reason, `waiting for the archiver to close ${uri}`, STARTING_RECHECK_MS);
     }
     const outcome = canBlock ? 'could not be closed and may lack the last writes' : STAYS_OPEN;
-    return stop?.do === 'DeletePods'
-      ? { ...stop, reason: 'ArchiveOpen', why: `replicas is 0, but ${uri} ${outcome}` }
+    return pods.length > 0
+      ? { do: 'DeletePods', pods, reason: 'ArchiveOpen', why: `replicas is 0, but ${uri} ${outcome}` }
       : undefined;
   },
 };
 
 export const reopenArchive: Rule<Listed> = {
+  holdsBack: MEMBERSHIP_AND_CHANGES,
   whileSuspended: 'act',
   evaluate: (s) => {
     const { archive, etcdCluster, now } = s.observed;

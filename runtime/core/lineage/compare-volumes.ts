@@ -1,7 +1,9 @@
 /** Compares recreated volumes with the cluster's own backups, and asks for a decision if those are ahead. */
+
 import type { Reason } from '../../../api/reasons.ts';
 import { allIsolateAlarms } from '../cluster/alarms.ts';
-import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
+import { NOTHING, wait } from '../cluster/hold.ts';
+import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isBootstrapped, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { findComparison, leaderRevision, mayBeBehindBackups } from '../members/recreated-volumes.ts';
@@ -25,10 +27,21 @@ export const findSearchProblem = (
   return { reason: reason as Reason, message: reason === 'BackupExists' ? message : withAdvice(message) };
 };
 
+/** Whether recreated volumes keep the cluster from serving, as opposed to members that are still starting on them. */
+export const isCheckingVolumes = (s: ClusterState): boolean => {
+  if (!isBootstrapped(s)) return false;
+  if (s.observed.membership.known) return mayBeBehindBackups(s);
+  if (s.occupied.some(({ pod }) => pod?.awaitsFiles === true && !pod.deleting)) return true;
+  const comparison = findComparison(s);
+  const reason = comparison?.result?.reason;
+  return comparison !== undefined && (comparison.result === undefined || (reason ?? 'BackupExists') !== 'BackupExists');
+};
+
 /** No member starts before the search has succeeded, because some clients connect to members by name. */
 export const searchNewerBackups: Rule<Bootstrapped> = {
+  holdsBack: (s) => (findComparison(s) === undefined ? NOTHING : 'StaleVolumes'),
+  traits: () => ({ rank: 'cause' }),
   whileSuspended: 'skip',
-  about: 'RecreatedVolumes',
   evaluate: (s) => {
     const comparison = findComparison(s);
     if (comparison === undefined) {
@@ -54,8 +67,9 @@ const awaitDecision = (s: Listed, message: string): Step => {
 };
 
 export const compareWithBackups: Rule<Listed> = {
+  holdsBack: 'StaleVolumes',
+  traits: () => ({ rank: 'cause' }),
   whileSuspended: 'report',
-  about: 'RecreatedVolumes',
   evaluate: (s) => {
     if (!mayBeBehindBackups(s)) return undefined;
     const result = findComparison(s)?.result;

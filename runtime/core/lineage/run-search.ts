@@ -1,11 +1,12 @@
 /** Runs the Pods that read a cluster's backup destinations, and records their combined result in the status. */
 
-import type { Reason } from '../../../api/reasons.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { fingerprint } from '../../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { wait } from '../cluster/hold.ts';
+import type { HoldReason } from '../cluster/hold-reasons.ts';
 import type { ObservedSearchPod } from '../cluster/observed.ts';
-import { named, RETRY_MS, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import type { Recorded } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 import { searchResult } from '../restore/initial-source.ts';
@@ -24,7 +25,7 @@ export type Search = {
   readonly request: string;
   readonly options: StepOf<'StartSearch'>['options'];
   /** What the cluster reports during the first search. */
-  readonly reason: Reason;
+  readonly reason: HoldReason;
   /** How long a result holds that lets the cluster start, and one that needs a decision. */
   readonly validMs: { readonly start: number; readonly undecided: number };
 };
@@ -40,7 +41,7 @@ const reportOf = (pod: ObservedSearchPod): SearchReport => {
 };
 
 const blocked = ({ reason, message }: SearchReport, recheckMs: number): Step =>
-  reason === 'BackupExists' ? { do: 'AskHuman', reason, message } : wait(reason as Reason, message, recheckMs);
+  reason === 'BackupExists' ? { do: 'AskHuman', reason, message } : wait(reason as HoldReason, message, recheckMs);
 
 type SearchedStore = { readonly podName: string; readonly location: StoreLocation };
 

@@ -4,12 +4,11 @@
  */
 
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { formCluster } from '../bootstrap/rules.ts';
-import type { Rule } from '../cluster/rule.ts';
+import type { Guard } from '../cluster/rule.ts';
 import type { Unbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { currentSearch, searchFingerprint } from '../restore/initial-source.ts';
-import { formFromSnapshot } from '../restore/rules.ts';
+import { initialRestoreTraits } from '../restore/rules.ts';
 import { bootstrapSourceURI } from '../store/sources.ts';
 import { requireSearch } from './run-search.ts';
 import { isProvisional } from './search.ts';
@@ -22,15 +21,13 @@ const ATTEMPT_STEPS: readonly Step['do'][] = ['BringUp', 'DeletePods', 'Wait'];
 /** A result that needs a decision changes mostly through the spec, which ends it at once. */
 const VALID_MS = { start: 120_000, undecided: 300_000 };
 
-export const searchBackups: Rule<Unbootstrapped> = {
-  whileSuspended: 'skip',
-  about: 'RestoreAtStart',
-  evaluate: (s) => {
+export const searchBackups: Guard<Unbootstrapped> = {
+  traits: initialRestoreTraits,
+  before: (s, next) => {
     const { backup } = s.quorum.spec;
     const { bootstrap } = s.quorum.status;
     if (backup === undefined) return undefined;
-    const next = formFromSnapshot.evaluate(s) ?? formCluster.evaluate(s);
-    if (next === undefined) return undefined;
+
     const last = currentSearch(s.quorum);
     const isAttempting = bootstrap !== undefined && bootstrap.abandoned === undefined;
     if (last === undefined && isAttempting && ATTEMPT_STEPS.includes(next.do))

@@ -1,6 +1,7 @@
 /** Decides how many voters the PodDisruptionBudget protects. */
+import { NOTHING } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
-import { type ClusterState, isListed, type Listed, majority, type Slot, type Unlisted } from '../cluster/state.ts';
+import { type ClusterState, type Listed, majority, type Slot, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { metadataRecord } from '../pods/template-metadata.ts';
 
@@ -15,6 +16,7 @@ const isReadyButUnreachable = ({ entry, pod }: Slot): boolean =>
   entry.known && entry.value?.isLearner === false && pod?.ready === true && !pod.deleting && !pod.etcd.known;
 
 export const setBudget: Rule<Listed> = {
+  holdsBack: NOTHING,
   whileSuspended: lowerOnly,
   evaluate: (s) => {
     const { membership, budget: present } = s.observed;
@@ -43,6 +45,8 @@ export const setBudget: Rule<Listed> = {
  * has verified them. If they alone satisfied the budget, a drain could evict every endpoint in between.
  */
 export const protectLastEndpoint: Rule<Unlisted> = {
+  work: 'Upkeep',
+  isOptional: true,
   whileSuspended: 'skip',
   evaluate: ({ observed: { budget, budgetTaken }, occupied, quorum }) => {
     if (budget?.minAvailable === undefined || budget.deleting || budgetTaken === true) return undefined;
@@ -52,13 +56,4 @@ export const protectLastEndpoint: Rule<Unlisted> = {
       ? { do: 'SetBudget', minAvailable: unverified + 1 }
       : undefined;
   },
-  // A rejected write must not hide the recovery options.
-  deferOnFailure: () => true,
-};
-
-/** Follows the health of the voters while an operation keeps {@link setBudget} from running. */
-export const adjustBudget = (s: ClusterState): Step | undefined => {
-  if (!isListed(s)) return undefined;
-  const step = setBudget.evaluate(s);
-  return s.occupied.some(isReadyButUnreachable) ? step : lowerOnly(step, s);
 };

@@ -3,7 +3,9 @@
  * no slot until its member is added. It is only an optimization: without it, the member gets a volume in the usual way.
  * See docs/design/bootstrap.md#provisioning-the-next-volume-early.
  */
+
 import { incarnationName } from '../../../api/names.ts';
+import { NOTHING } from '../cluster/hold.ts';
 import type { ObservedEarlyVolume } from '../cluster/observed.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
@@ -49,6 +51,8 @@ export const provisionVolumeEarly = (s: ClusterState, learner: Slot | undefined)
 
 /** Deletes early volumes that no member will use, and placeholder Pods that are no longer needed. */
 export const deleteUnusedEarly: Rule = {
+  // Once a deleted cluster has lost its last finalizer, the cleanup would not be retried.
+  holdsBack: ({ slots }) => (slots.some(({ member }) => !member.deleting) ? NOTHING : 'Deletion'),
   whileSuspended: 'act',
   evaluate: (s) => {
     const { early } = s.observed;
@@ -63,8 +67,6 @@ export const deleteUnusedEarly: Rule = {
       ? undefined
       : { do: 'DeleteEarly', pods: pods.map(named), volumes: volumes.map(named) };
   },
-  // Once a deleted cluster has lost its last finalizer, the cleanup would not be retried.
-  deferOnFailure: ({ slots }) => slots.some(({ member }) => !member.deleting),
 };
 
 /** Whether a learner cannot be scheduled onto the node of its early volume, which other Pods may have filled since. */

@@ -4,8 +4,9 @@
  */
 
 import { incarnationName } from '../../../api/names.ts';
+import { ALL_BUT_RUNNING, MEMBERSHIP_AND_CHANGES, wait } from '../cluster/hold.ts';
 import { staysDiverted } from '../cluster/maintenance.ts';
-import { named, type Rule, wait } from '../cluster/rule.ts';
+import { named, type Rule } from '../cluster/rule.ts';
 import { isReplacingData } from '../cluster/seeding-view.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
@@ -13,7 +14,7 @@ import { hasWrongData } from '../hash-check/hash-verdicts.ts';
 import { optionProblems } from '../pods/etcd-config.ts';
 import { isLocked, lockConfigText, nextConfig, uncheckedConfig } from '../pods/member-config.ts';
 import { allPods, allVolumes, hasPodOrVolume, isVerifiedStart } from '../pods/member-predicates.ts';
-import { isOutdated } from '../pods/outdated.ts';
+import { isOutdated } from '../rollout/state/revision.ts';
 import { copiedFrom, copyWarning } from './copied-volumes.ts';
 import { mayBeBehindBackups } from './recreated-volumes.ts';
 import { skipsInitialCheck } from './restart.ts';
@@ -48,7 +49,7 @@ export const closeToClients: Rule = {
  * Stops a Pod that a backup tool has restored together with its volume. This waits until etcd has started, because the
  * tool may fill the volume from an init container of that Pod.
  */
-export const stopCopy = (s: ClusterState): Step | undefined => {
+const stopCopy = (s: ClusterState): Step | undefined => {
   for (const slot of s.occupied) {
     const { member, pod } = slot;
     const origin = copiedFrom(s, slot);
@@ -60,6 +61,8 @@ export const stopCopy = (s: ClusterState): Step | undefined => {
 };
 
 export const stopWrongData: Rule<Bootstrapped> = {
+  work: 'Upkeep',
+  holdsBack: (_, step) => (step.do === 'AskHuman' ? 'ForeignData' : ALL_BUT_RUNNING),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const copy = stopCopy(s);
@@ -92,6 +95,7 @@ export const stopWrongData: Rule<Bootstrapped> = {
 };
 
 export const adoptRecords: Rule = {
+  holdsBack: ({ quorum }) => (quorum === undefined ? 'MissingRecords' : ALL_BUT_RUNNING),
   whileSuspended: 'act',
   evaluate: (s) => {
     const { quorum, observed } = s;
@@ -178,6 +182,7 @@ export const lockConfig: Rule<Bootstrapped> = {
 };
 
 export const openToClients: Rule<Bootstrapped> = {
+  holdsBack: MEMBERSHIP_AND_CHANGES,
   whileSuspended: unlessReplacingData,
   evaluate: (s) => {
     if (mayBeBehindBackups(s)) return undefined;

@@ -1,11 +1,16 @@
 /** Drives the membership change that is recorded in the EtcdQuorum until it completes or is abandoned. */
 
 import { hasPeerURL, incarnationName, peerURL } from '../../../api/names.ts';
+import type { EtcdMember } from '../../ports/etcd.ts';
+import { MEMBERSHIP_AND_CHANGES, wait } from '../cluster/hold.ts';
 import { chooseLeader } from '../cluster/maintenance.ts';
-import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
-import { type Bootstrapped, type ClusterState, isHealthyVoter, type Slot } from '../cluster/state.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
+import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
+import type { Listed } from '../cluster/state.ts';
+import { type Bootstrapped, type ClusterState, isHealthyVoter, isListed, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { activeSurge, withoutStandIn } from '../cluster/surge.ts';
+import { isHold } from '../cluster/steps.ts';
+import { activeSurge } from '../cluster/surge.ts';
 import { hasSuspectLeader } from '../hash-check/hash-verdicts.ts';
 import { joiningConfig, peerScheme } from '../pods/member-config.ts';
 import {
@@ -25,20 +30,19 @@ import {
   waitForVoters,
   wasBegun,
 } from '../pods/member-predicates.ts';
-import { isOutdated, needsReplacementToServe, needsRolloutToServe } from '../pods/outdated.ts';
+import { needsReplacementToServe, needsRolloutToServe } from '../pods/outdated.ts';
 import { divergedVoters, hasCorruptAlarm } from '../repair/corrupt.ts';
 import { damagedVoters, damageOf, isDamagedLearner, isWorthKeeping } from '../repair/damaged-data.ts';
 import { isLostWithNode, votersOnLostNodes } from '../repair/lost-nodes.ts';
+import { isOutdated } from '../rollout/state/revision.ts';
 import { continueOldMemberRemoval } from '../takeover/remove-members.ts';
 import { desiredSize, healthyOldMember, listedOldMembers } from '../takeover/state/old-members.ts';
 import { awaitsEntry } from './commit-entry.ts';
-import { adjustBudget } from './disruption-budget.ts';
 import { cannotReachEarlyVolume, provisionVolumeEarly } from './early-volume.ts';
 import { endOperation } from './end-operation.ts';
-import { lockConfig, openToClients, pendingConfig } from './identity.ts';
+import { pendingConfig } from './identity.ts';
 import { continueOrphanRemoval } from './orphans.ts';
 import { hasSchemeOf } from './peer-protocol.ts';
-import { recreatePods } from './restart.ts';
 import { canUseStandIn, isDown, isRedundant } from './stand-in.ts';
 
 /**
@@ -65,114 +69,88 @@ const mustBeReplacedFirst = (s: ClusterState, slot: Slot): boolean => {
   return cannotReturn && hasQuorumWithout(s, entry.value?.id);
 };
 
-const continueAddition = (
-  s: ClusterState,
-  slot: Slot | undefined,
-  operation: { incarnation?: string; target: string },
-): Step | undefined => {
+/** An addition whose slot exists and is still wanted. */
+type Addition = { readonly slot: Slot; readonly target: string; readonly incarnation: string };
+
+/** Whether a voter has to be replaced before this addition can end. */
+const isRepairUrgent = (s: ClusterState, target: string): boolean =>
+  s.occupied.some((other) => other.member.name !== target && mustBeReplacedFirst(s, other));
+
+const addLearner = (s: Listed, { slot, target, incarnation }: Addition): Step => {
   const { membership, cluster, namespace } = s.observed;
-  const { incarnation, target } = operation;
-  if (!membership.known) return undefined;
-  const { members } = membership.value;
-  const own = incarnation === undefined ? undefined : incarnationName(target, incarnation);
-  const entry = members.find(({ peerURLs }) => own !== undefined && hasPeerURL(peerURLs, cluster, namespace, own));
-  const others = s.occupied.filter(({ member }) => member.name !== target);
-  const unwanted =
-    slot === undefined ||
-    slot.member.deleting ||
-    incarnation === undefined ||
-    s.occupied.length > desiredSize(s) ||
-    hasSuspectLeader(s);
-  const urgent = others.some((other) => mustBeReplacedFirst(s, other));
+  // A Pod is only created after etcd lists its member, so a member that was started and is not listed has been removed,
+  // and its token must not be reused. Later rules delete its Pod and volume, and a new operation generates a new token.
+  const isTokenUsed = wasBegun(slot, incarnation);
+  if (isTokenUsed || isRepairUrgent(s, target) || membership.value.members.some(({ isLearner }) => isLearner))
+    return endOperation('AddMember', target, 'abandoned');
+  // etcd rejects adding a member while a voter is disconnected.
+  const unhealthy = s.occupied.filter((other) => other.member.name !== target && !isHealthyVoter(other));
+  if (unhealthy.length > 0) return waitForVoters(`${target} will be added`, unhealthy);
+  const url = peerURL(cluster, namespace, incarnationName(target, incarnation), peerScheme(slot));
+  return waitForOldMembers(s) ?? { do: 'AddLearner', target, peerURL: url };
+};
 
-  if (entry === undefined) {
-    // A Pod is only created after etcd lists its member, so a member that was started and is not listed has been
-    // removed, and its token must not be reused. Later rules delete its Pod and volume, and a new operation generates a
-    // new token. If no Pod was ever created, the token is still usable.
-    const isTokenUsed = slot !== undefined && wasBegun(slot, incarnation ?? '');
-    if (unwanted || urgent || isTokenUsed || own === undefined || members.some(({ isLearner }) => isLearner)) {
-      return endOperation('AddMember', target, 'abandoned');
-    }
-    // etcd rejects adding a member while a voter is disconnected.
-    const unhealthy = others.filter((other) => !isHealthyVoter(other));
-    if (unhealthy.length > 0) return waitForVoters(`${target} will be added`, unhealthy);
-    const away = waitForOldMembers(s);
-    if (away !== undefined) return away;
-    return { do: 'AddLearner', target, peerURL: peerURL(cluster, namespace, own, peerScheme(slot)) };
-  }
-  // The change is complete once the member is a voter. Later failures are handled by the rules for a running cluster,
-  // which wait until no operation is recorded.
-  if (!entry.isLearner) {
-    // The kubelet reports the Pod as ready about a second later, which the next addition need not wait for. After the
-    // last addition, the operation ends when the member is serving, or when only a rollout can make it serve.
-    const more = s.occupied.length < desiredSize(s);
-    const admitted = slot?.pod?.voterRole === true && isVerifiedStart(slot.pod) && isHealthyVoter(slot);
-    const isUnrecoverable = (of: Slot): boolean =>
-      hasLostData(of) ||
-      isVolumeHeldByPod(of) ||
-      isLostWithNode(s, of) ||
-      damageOf(of) !== undefined ||
-      needsReplacementToServe(of);
-    return unwanted ||
-      urgent ||
-      slot.serving ||
-      (admitted && (more || needsRolloutToServe(slot))) ||
-      isUnrecoverable(slot)
-      ? endOperation('AddMember', target, 'joined')
-      : undefined;
-  }
+/**
+ * Whether the addition of a member that has been promoted is over. The rules for a running cluster handle its later
+ * failures, but only once no operation is recorded.
+ */
+const hasJoined = (s: ClusterState, { slot, target }: Addition): boolean => {
+  // The kubelet reports the Pod as ready about a second later, which the next addition need not wait for. After the
+  // last addition, the operation ends when the member is serving, or when only a rollout can make it serve.
+  const isAdmitted = slot.pod?.voterRole === true && isVerifiedStart(slot.pod) && isHealthyVoter(slot);
+  if (slot.serving || (isAdmitted && (s.occupied.length < desiredSize(s) || needsRolloutToServe(slot)))) return true;
+  return (
+    isRepairUrgent(s, target) ||
+    hasLostData(slot) ||
+    isVolumeHeldByPod(slot) ||
+    isLostWithNode(s, slot) ||
+    damageOf(slot) !== undefined ||
+    needsReplacementToServe(slot)
+  );
+};
 
-  const drop: Step = { do: 'RemoveMember', target, memberID: entry.id };
-  if (unwanted) return drop;
-  // Its settings have changed since it was listed, and etcd does not join under another URL.
-  if (entry.name === '' && !entry.peerURLs.some((url) => hasSchemeOf(slot, url))) return drop;
+/** Whether the Pod cannot start with the settings that it was created with, which are no longer the member's. */
+const isStuck = (slot: Slot): boolean => isOutdated(slot) && slot.pod?.container.state !== 'running';
+
+/** A learner is never repaired. It is removed, and a new operation adds another member. */
+const mustDropLearner = (s: ClusterState, { slot, target, incarnation }: Addition, entry: EtcdMember): boolean => {
   const { pod, volume, wantsMemoryStorage } = slot;
-  // A learner that lost its data before promotion is not repaired, but removed and added again as a new member.
-  const begun = wasBegun(slot, incarnation);
-  if (begun && (wantsMemoryStorage ? isPodless(slot) : volume === undefined || volume.deleting)) return drop;
-  // This learner's data was rejected, which requires manual action. If a voter must be replaced first, the learner is
-  // removed without waiting for the user, and its volume is kept.
-  if (isRefused(slot)) return urgent ? drop : undefined;
-  if (begun && (isLostWithNode(s, slot) || isDamagedLearner(slot) || cannotReachEarlyVolume(s, slot))) return drop;
-  if (urgent && pod?.container.state !== 'running') return drop;
-  // recreatePods and remakeOutdatedPods recreate a Pod that has terminated or cannot start with outdated settings.
-  const stuck = isOutdated(slot) && pod?.container.state !== 'running';
-  if (stuck && wantsMemoryStorage) return drop;
-  if (pod !== undefined && (isTerminal(pod) || stuck)) return undefined;
-  // etcd lists a member's name once it has joined. A member without a name may have the wrong member list in its
-  // configuration (a stale one, or only itself after a full outage) and would never join with it, so it gets the
-  // current one.
-  const neverJoined = pod?.container.id === undefined || (pod.container.state !== 'running' && entry.name === '');
-  if (pod === undefined || (neverJoined && !pod.deleting)) {
-    const refused = checkMemberSpecs([slot]) ?? checkOldMemberVersions(s, slot);
-    if (refused !== undefined) return refused;
-    const config = joiningConfig(s, slot, incarnation);
-    if (config === undefined)
-      return wait('Adding', `${target} can join once etcd's member list has the names of all other members`, RETRY_MS);
-    if (pod === undefined) {
-      return {
-        do: 'BringUp',
-        why: `${target} is joining as a learner`,
-        placements: [placement(slot, incarnation, config, !wantsMemoryStorage && !begun)],
-      };
-    }
-    if (pod.config !== config.text) {
-      return {
-        do: 'Configure',
-        why: 'it has not joined yet and needs the current member list',
-        pods: [{ ...named(pod), config: config.text }],
-      };
-    }
-    return wait('Adding', `${target} has not started yet`, RETRY_MS);
+  // Its settings have changed since it was listed, and etcd does not join under another URL.
+  if (entry.name === '' && !entry.peerURLs.some((url) => hasSchemeOf(slot, url))) return true;
+  const isBegun = wasBegun(slot, incarnation);
+  if (isBegun && (wantsMemoryStorage ? isPodless(slot) : volume === undefined || volume.deleting)) return true;
+  // Rejected data waits for the user, unless a voter must be replaced first. The learner's volume is kept then.
+  if (isRefused(slot)) return isRepairUrgent(s, target);
+  if (isBegun && (isLostWithNode(s, slot) || isDamagedLearner(slot) || cannotReachEarlyVolume(s, slot))) return true;
+  return (pod?.container.state !== 'running' && isRepairUrgent(s, target)) || (wantsMemoryStorage && isStuck(slot));
+};
+
+const startLearner = (s: ClusterState, { slot, target, incarnation }: Addition): Step => {
+  const refused = checkMemberSpecs([slot]) ?? checkOldMemberVersions(s, slot);
+  if (refused !== undefined) return refused;
+  const config = joiningConfig(s, slot, incarnation);
+  if (config === undefined)
+    return wait('Adding', `${target} can join once etcd's member list has the names of all other members`, RETRY_MS);
+  const { pod } = slot;
+  if (pod === undefined) {
+    const createVolume = !slot.wantsMemoryStorage && !wasBegun(slot, incarnation);
+    const placements = [placement(slot, incarnation, config, createVolume)];
+    return { do: 'BringUp', why: `${target} is joining as a learner`, placements };
   }
+  if (pod.config === config.text) return wait('Adding', `${target} has not started yet`, RETRY_MS);
+  const why = 'it has not joined yet and needs the current member list';
+  return { do: 'Configure', why, pods: [{ ...named(pod), config: config.text }] };
+};
+
+const promoteLearner = (s: ClusterState, { slot, target }: Addition, pod: ObservedPod, memberID: string): Step => {
   // A terminating Pod can no longer receive its locked configuration, and promoting it would add a voter that is down.
   if (pod.deleting) return wait('Adding', `the Pod of ${target} is terminating`, RETRY_MS);
   if (pod.container.state === 'running' && slot.identity.is === 'verified') {
     // A voter must never start on an empty volume, which the locked configuration prevents.
     const locking = pendingConfig(s, slot);
-    if (locking !== undefined)
-      return { do: 'Configure', why: 'as a voter, it must not start without its data', pods: [locking] };
-    return { do: 'Promote', target, memberID: entry.id };
+    return locking === undefined
+      ? { do: 'Promote', target, memberID }
+      : { do: 'Configure', why: 'as a voter, it must not start without its data', pods: [locking] };
   }
   const why = awaitsEntry(pod)
     ? ' (it has its data and will respond to clients a few seconds after the next Raft entry)'
@@ -185,6 +163,41 @@ const continueAddition = (
     `${target} is starting as a learner${why}`,
     hasJustStarted ? FAST_POLL_MS : STARTING_RECHECK_MS,
   );
+};
+
+const continueLearner = (s: ClusterState, addition: Addition, entry: EtcdMember): Step | undefined => {
+  const { slot, target } = addition;
+  const { pod } = slot;
+  if (mustDropLearner(s, addition, entry)) return { do: 'RemoveMember', target, memberID: entry.id };
+  if (isRefused(slot)) return undefined;
+  if (pod === undefined) return startLearner(s, addition);
+  // recreatePods and remakeOutdatedPods delete these Pods.
+  if (isTerminal(pod) || isStuck(slot)) return undefined;
+  // etcd lists a member's name once it has joined. A member without a name may have the wrong member list in its
+  // configuration (a stale one, or only itself after a full outage) and would never join with it, so it gets the
+  // current one.
+  const neverJoined = pod.container.id === undefined || (pod.container.state !== 'running' && entry.name === '');
+  return neverJoined && !pod.deleting ? startLearner(s, addition) : promoteLearner(s, addition, pod, entry.id);
+};
+
+const continueAddition = (
+  s: Listed,
+  slot: Slot | undefined,
+  target: string,
+  incarnation?: string,
+): Step | undefined => {
+  const { membership, cluster, namespace } = s.observed;
+  if (incarnation === undefined) return endOperation('AddMember', target, 'abandoned');
+  const name = incarnationName(target, incarnation);
+  const entry = membership.value.members.find(({ peerURLs }) => hasPeerURL(peerURLs, cluster, namespace, name));
+  if (slot === undefined || slot.member.deleting || s.occupied.length > desiredSize(s) || hasSuspectLeader(s)) {
+    if (entry?.isLearner === true) return { do: 'RemoveMember', target, memberID: entry.id };
+    return endOperation('AddMember', target, entry === undefined ? 'abandoned' : 'joined');
+  }
+  const addition = { slot, target, incarnation };
+  if (entry === undefined) return addLearner(s, addition);
+  if (entry.isLearner) return continueLearner(s, addition, entry);
+  return hasJoined(s, addition) ? endOperation('AddMember', target, 'joined') : undefined;
 };
 
 /**
@@ -221,10 +234,8 @@ const continueRemoval = (
       return endOperation(kind, target, 'abandoned');
     }
     if (entry.id === s.leaderID) {
-      // The stand-in comes last, because it leaves soon.
-      const others = [...withoutStandIn(s).occupied, ...s.occupied].filter(({ memberID }) => memberID !== entry.id);
       const successor =
-        chooseLeader(s, others)?.memberID ??
+        chooseLeader(s, { isForced: true })?.memberID ??
         listedOldMembers(s).find(({ id }) => healthyOldMember(s, id) !== undefined)?.id;
       if (successor !== undefined) return { do: 'MoveLeader', from: entry.id, to: successor };
     }
@@ -250,18 +261,9 @@ const continueRemoval = (
   };
 };
 
-/**
- * Keeps the other members running while a learner waits, possibly for hours if it is unschedulable: recreates their
- * missing Pods and reopens restarted members to clients. With authentication enabled, the learner depends on this too,
- * because querying it requires an auth token, which only a serving voter issues.
- */
-const maintainOtherMembers = (s: Bootstrapped, target: string): Step | undefined => {
-  const recreation = recreatePods.evaluate(s);
-  const others = recreation?.do !== 'BringUp' || recreation.placements.every(({ member }) => member.name !== target);
-  return (others ? recreation : undefined) ?? lockConfig.evaluate(s) ?? openToClients.evaluate(s) ?? adjustBudget(s);
-};
-
 export const continueChange: Rule<Bootstrapped> = {
+  holdsBack: (_, step) =>
+    isHold(step) && step.reason === 'OperationUnknown' ? 'UnknownOperation' : MEMBERSHIP_AND_CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const inFlight = s.quorum.status.operation;
@@ -269,16 +271,14 @@ export const continueChange: Rule<Bootstrapped> = {
     const { target, kind } = inFlight;
     const slot = s.slots.find(({ member }) => member.name === target);
     if (target !== undefined && kind === 'AddMember') {
-      const step = continueAddition(s, slot, { ...inFlight, target });
-      return (
-        (step?.do === 'Wait' ? (maintainOtherMembers(s, target) ?? provisionVolumeEarly(s, slot)) : undefined) ?? step
-      );
+      const step = isListed(s) ? continueAddition(s, slot, target, inFlight.incarnation) : undefined;
+      return (step?.do === 'Wait' ? provisionVolumeEarly(s, slot) : undefined) ?? step;
     }
     if (target !== undefined && (kind === 'RemoveMember' || kind === 'ReplaceMember')) {
       return continueRemoval(s, slot, { ...inFlight, kind, target });
     }
-    if (target !== undefined && kind === 'RemoveOldMember' && s.observed.membership.known)
-      return continueOldMemberRemoval(s, { ...inFlight, target });
+    if (target !== undefined && kind === 'RemoveOldMember')
+      return isListed(s) ? continueOldMemberRemoval(s, { ...inFlight, target }) : undefined;
     if (target !== undefined && kind === 'RemoveOrphan') return continueOrphanRemoval(s, { ...inFlight, target });
     return {
       do: 'AskHuman',

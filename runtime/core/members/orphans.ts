@@ -2,7 +2,8 @@
 
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { missingMembers, waitForEtcdMembers } from '../bootstrap/foreign-members.ts';
-import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { wait } from '../cluster/hold.ts';
+import { RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { findUnknownMembers, listedIncarnation } from '../cluster/unknown-members.ts';

@@ -3,9 +3,11 @@
  * write to the older data would fork the history, after which one side has to be lost. See
  * docs/design/bootstrap.md#recreated-volumes.
  */
+
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { fingerprint } from '../../../api/util/fingerprint.ts';
-import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { wait } from '../cluster/hold.ts';
+import { RETRY_MS, type Rule } from '../cluster/rule.ts';
 import { type Bootstrapped, isLeader, type Slot } from '../cluster/state.ts';
 import { isVerifiedStart } from '../pods/member-predicates.ts';
 import { copiedFrom } from './copied-volumes.ts';
@@ -18,8 +20,9 @@ const isRecreated = (s: Bootstrapped, slot: Slot): boolean =>
 
 /** Without quorum, later rules would take volumes that are still being filled for lost data. */
 export const waitForFiles: Rule<Bootstrapped> = {
+  holdsBack: 'StaleVolumes',
+  traits: () => ({ rank: 'cause' }),
   whileSuspended: 'skip',
-  about: 'RecreatedVolumes',
   evaluate: (s) => {
     const names = s.occupied.flatMap(({ pod }) => (pod?.awaitsFiles === true && !pod.deleting ? pod.name : []));
     if (names.length === 0 || s.observed.membership.known) return undefined;

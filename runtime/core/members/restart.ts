@@ -1,9 +1,11 @@
 /** Stops and starts members without discarding their data. */
 
+import type { Hold, StartBlocker } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedMember, ObservedPod } from '../cluster/observed.ts';
-import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isReplacedVolume, type Slot } from '../cluster/state.ts';
-import type { Placement } from '../cluster/steps.ts';
+import type { ObjectName, Placement } from '../cluster/steps.ts';
 import { hasLargeDatabase } from '../hash-check/restart-scans.ts';
 import { type MemberConfig, nextConfig, uncheckedConfig } from '../pods/member-config.ts';
 import { allPods, checkMemberSpecs, isPodless, isRefused, isTerminal, placement } from '../pods/member-predicates.ts';
@@ -17,37 +19,44 @@ import { copiedFrom } from './copied-volumes.ts';
 const holdsVolume = ({ volumes }: ObservedMember, { incarnation }: ObservedPod): boolean =>
   volumes.some((volume) => volume.incarnation === incarnation && volume.deleting);
 
+/** A Pod whose data would not outlast a pause. */
+const findLastCopy = (s: ClusterState): { readonly name: string; readonly isInMemory: boolean } | undefined =>
+  s.slots.flatMap(({ member, wantsMemoryStorage: isInMemory }) =>
+    member.pods
+      .filter((pod) => !pod.deleting && (!isTerminal(pod) || holdsVolume(member, pod)))
+      // After a switch to in-memory storage, the next Pod would not mount the volume.
+      .filter(
+        ({ incarnation }) =>
+          isInMemory || !member.volumes.some((kept) => kept.incarnation === incarnation && !kept.deleting),
+      )
+      .map(({ name }) => ({ name, isInMemory })),
+  )[0];
+
+/** The Pods that a pause has yet to stop. There are none if it would lose data. */
+export const podsToPause = (s: ClusterState): readonly ObjectName[] =>
+  isPaused(s) && findLastCopy(s) === undefined ? allPods(s).flatMap((pod) => (pod.deleting ? [] : named(pod))) : [];
+
 export const pause: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
+  holdsBack: 'Pause',
   evaluate: (s) => {
     if (!isPaused(s)) return undefined;
-    const [lastCopy] = s.slots.flatMap(({ member, wantsMemoryStorage }) =>
-      member.pods
-        .filter((pod) => !pod.deleting && (!isTerminal(pod) || holdsVolume(member, pod)))
-        // After a switch to in-memory storage, the next Pod would not mount the volume.
-        .filter(
-          ({ incarnation }) =>
-            wantsMemoryStorage || !member.volumes.some((kept) => kept.incarnation === incarnation && !kept.deleting),
-        )
-        .map(({ name }) => ({ name, wantsMemoryStorage })),
-    );
-    if (lastCopy !== undefined) {
-      return lastCopy.wantsMemoryStorage
-        ? {
-            do: 'AskHuman',
-            reason: 'OptionsRefused',
-            message: 'an in-memory cluster cannot be paused because it would lose its data: raise replicas',
-          }
-        : {
-            do: 'AskHuman',
-            reason: 'VolumeLost',
-            message: `the volume of ${lastCopy.name} was deleted, and its data will be lost when the Pod terminates. Raise replicas, wait until the member is replaced, then set replicas to 0 again`,
-          };
+    const { operation } = s.quorum.status;
+    if (operation !== undefined && s.observed.membership.known)
+      return wait('Paused', `the members stop once ${operation.kind} of ${operation.target} has ended`, RETRY_MS);
+    const lastCopy = findLastCopy(s);
+    if (lastCopy?.isInMemory === true) {
+      const message = 'an in-memory cluster cannot be paused because it would lose its data: raise replicas';
+      return { do: 'AskHuman', reason: 'OptionsRefused', message };
     }
-    const pods = allPods(s).filter(({ deleting }) => !deleting);
+    if (lastCopy !== undefined) {
+      const message = `the volume of ${lastCopy.name} was deleted, and its data will be lost when the Pod terminates. Raise replicas, wait until the member is replaced, then set replicas to 0 again`;
+      return { do: 'AskHuman', reason: 'VolumeLost', message };
+    }
+    const pods = podsToPause(s);
     return pods.length === 0
       ? wait('Paused', 'replicas is 0: identity and volumes are kept, raise replicas to resume')
-      : { do: 'DeletePods', reason: 'Paused', why: 'replicas is 0', pods: pods.map(named) };
+      : { do: 'DeletePods', reason: 'Paused', why: 'replicas is 0', pods };
   },
 };
 
@@ -61,11 +70,29 @@ export const skipsInitialCheck = (s: ClusterState, { volume }: Slot): boolean =>
 const startConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
   (skipsInitialCheck(s, slot) ? uncheckedConfig : nextConfig)(s, slot, incarnation);
 
+/** What forbids starting this member in particular. Its status reports that, and the other members start. */
+export const findStartBlocker = (s: ClusterState, slot: Slot): StartBlocker | undefined => {
+  if (copiedFrom(s, slot) !== undefined) return 'CopiedNamespace';
+  if (checkMemberSpecs([slot]) !== undefined) return 'UnknownSettings';
+  return isRefused(slot) || (slot.volume !== undefined && isReplacedVolume(s, slot.volume)) ? 'ForeignData' : undefined;
+};
+
+/** The operation that adds a learner creates its Pod, after checks of its own. */
+const isAboutToJoin = ({ quorum }: Bootstrapped, { member, pod, entry }: Slot): boolean =>
+  quorum.status.operation?.kind === 'AddMember' &&
+  quorum.status.operation.target === member.name &&
+  pod === undefined &&
+  entry.known &&
+  entry.value?.isLearner === true;
+
+const mayBeDeleted = (why: string): Hold => ({ ...wait('Restarting', why, RETRY_MS), holdsBack: 'Deletion' });
+
 /**
  * Recreates missing Pods on intact volumes. This must work without a quorum, because it is the only way to regain one
  * after a full outage.
  */
 export const recreatePods: Rule<Bootstrapped> = {
+  work: 'Start',
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { namespaceTerminating, etcdCluster } = s.observed;
@@ -73,6 +100,7 @@ export const recreatePods: Rule<Bootstrapped> = {
     const lost = s.occupied.filter(
       (slot) =>
         isPodless(slot) &&
+        !isAboutToJoin(s, slot) &&
         (!slot.member.deleting || !s.observed.membership.known) &&
         !(slot.entry.known && slot.entry.value === undefined),
     );
@@ -98,18 +126,15 @@ export const recreatePods: Rule<Bootstrapped> = {
         volume.deleting
       )
         return [];
-      if (isRefused(slot) || copiedFrom(s, slot) !== undefined || checkMemberSpecs([slot]) !== undefined) return [];
-      if (isReplacedVolume(s, volume)) return [];
+      if (findStartBlocker(s, slot) !== undefined) return [];
       const config = startConfig(s, slot, incarnation);
       return config === undefined ? [] : [placement(slot, incarnation, config, false)];
     });
     if (placements.length === 0) return undefined;
     // A Pod may be missing because the whole cluster is being deleted and the EtcdMembers have no deletion timestamp
     // yet.
-    if (!namespaceTerminating.known) {
-      return wait('Restarting', `the namespace cannot be read: ${namespaceTerminating.why}`, RETRY_MS);
-    }
-    if (!etcdCluster.known) return wait('Restarting', `the EtcdCluster cannot be read: ${etcdCluster.why}`, RETRY_MS);
+    if (!namespaceTerminating.known) return mayBeDeleted(`the namespace cannot be read: ${namespaceTerminating.why}`);
+    if (!etcdCluster.known) return mayBeDeleted(`the EtcdCluster cannot be read: ${etcdCluster.why}`);
     return { do: 'BringUp', why: 'its Pod is gone, but its volume is intact', placements };
   },
 };

@@ -1,8 +1,10 @@
 /** Replaces a member that still serves only after a stand-in has joined, so that the cluster never has fewer voters. */
+
 import { fingerprint } from '../../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
-import { RETRY_MS, wait } from '../cluster/rule.ts';
+import { wait } from '../cluster/hold.ts';
+import { RETRY_MS } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { BeginOperation, Step } from '../cluster/steps.ts';
 import { activeSurge, mayRemoveFirst, type Surge, withoutStandIn } from '../cluster/surge.ts';

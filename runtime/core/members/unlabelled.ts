@@ -1,10 +1,12 @@
 /** Restores the labels of member Pods and volumes, by which the controller and the Services select them. */
+import { wait } from '../cluster/hold.ts';
 import type { ObservedUnlabelled } from '../cluster/observed.ts';
-import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { RETRY_MS, type Rule } from '../cluster/rule.ts';
 
 const patchOf = ({ name, uid, labels }: ObservedUnlabelled) => ({ name, uid, labels, annotations: {} });
 
 export const labelAgain: Rule = {
+  traits: () => ({ rank: 'progress' }),
   whileSuspended: 'skip',
   evaluate: ({ observed: { unlabelled } }) => {
     if (unlabelled === undefined) return undefined;

@@ -1,10 +1,11 @@
 /** Describes why the containers of a member's Pod do not start or keep running. */
+
 import type { MemberDetails } from '../../../api/conditions.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { truncateMessage } from '../cluster/conditions.ts';
 import type { ObservedContainer, ObservedPod } from '../cluster/observed.ts';
-import { etcdContainer } from '../cluster/settings.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
+import { etcdContainer } from '../rollout/state/revision.ts';
 import { isFailing } from './crash-loop.ts';
 import { classifyLastExit, exitReasons } from './exit-reasons.ts';
 import { isVerifiedStart } from './member-predicates.ts';

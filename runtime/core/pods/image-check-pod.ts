@@ -1,11 +1,12 @@
 /** The Pod that pulls and starts a new etcd image on a member's node. */
+
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { helperPod } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
 import { ANNOTATIONS, API_VERSION, CONTAINER, IMAGE_CHECK_ROLE, LABELS, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedMember } from '../cluster/observed.ts';
-import { etcdContainer } from '../cluster/settings.ts';
+import { etcdContainer } from '../rollout/state/revision.ts';
 
 export const imageCheckName = (member: string): string => withNameSuffix(member, `-${IMAGE_CHECK_ROLE}`);
 

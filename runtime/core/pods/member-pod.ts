@@ -1,4 +1,5 @@
 /** Builds the Pod and volume of one incarnation from the template in its EtcdMember. */
+
 import type { Container, PersistentVolumeClaim, Pod, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
 import type { EtcdMemberResourceRef, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
@@ -20,8 +21,10 @@ import {
   ROLE_UNVERIFIED,
 } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import type { ObservedSigningKeys } from '../cluster/observed.ts';
 import type { Trust } from '../cluster/trust.ts';
 import { volumeRecord } from '../cluster/volume-record.ts';
+import { mountSigningKeyCopy } from './signing-key.ts';
 import { metadataRecord } from './template-metadata.ts';
 
 export type Incarnation = {
@@ -36,6 +39,7 @@ export type Incarnation = {
   /** Whether the Pod restarts a voter, which needs protection from evictions before it can be verified. */
   readonly isVoter?: boolean;
   readonly trust?: Trust | undefined;
+  readonly signingKeys?: ObservedSigningKeys | undefined;
   /** UID of the EtcdCluster. Undefined while the cluster is orphaned. */
   readonly clusterUID: string | undefined;
   /** Init containers that seed an in-memory member's data directory before etcd first starts, and their volumes. */
@@ -98,7 +102,10 @@ export const memberPod = (of: Incarnation): Pod => {
       hostname: name,
       ...(of.fill === undefined ? {} : { initContainers: [...(pod.initContainers ?? []), ...of.fill.steps] }),
       volumes: [
-        ...(pod.volumes ?? []).map(mountTrust(of.trust)).map(mountCertificateCopy(spec.clusterName)),
+        ...(pod.volumes ?? [])
+          .map(mountTrust(of.trust))
+          .map(mountCertificateCopy(spec.clusterName))
+          .map(mountSigningKeyCopy(spec, of.signingKeys)),
         ...claimed,
         ...(of.fill?.volumes ?? []),
       ],

@@ -4,12 +4,13 @@
  */
 
 import { ANNOTATIONS, hasPeerURL, incarnationName } from '../../../api/names.ts';
+import type { ReasonWith } from '../../../api/reason-traits.ts';
 import { reasonsWith } from '../../../api/reason-traits.ts';
-import type { Reason } from '../../../api/reasons.ts';
 import { minorOf, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedMember, ObservedPod, ObservedVolume } from '../cluster/observed.ts';
-import { named, RETRY_MS, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS } from '../cluster/rule.ts';
 import { type ClusterState, majority, type Slot } from '../cluster/state.ts';
 import type { MemoryFill, Placement, Step } from '../cluster/steps.ts';
 import { surgeSize } from '../cluster/surge.ts';
@@ -36,7 +37,7 @@ export const wasBegun = (slot: Slot, incarnation: string): boolean =>
   slot.member.recordedPod === podName(slot, incarnation);
 
 /** Why the data of this slot was rejected, if it was. Its Pod stays down until the user intervenes. */
-export const refusalOf = ({ member }: Slot): Reason | undefined =>
+export const refusalOf = ({ member }: Slot): ReasonWith<'dataRefused'> | undefined =>
   member.status.phase === 'Failed'
     ? reasonsWith('dataRefused').find((refusal) =>
         (member.status.conditions ?? []).some(({ type, reason }) => type === 'Ready' && reason === refusal),

@@ -3,14 +3,16 @@
 import { incarnationName, LABELS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
-import { RETRY_MS, type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
-import { hasSettingsOf } from '../cluster/settings.ts';
+import { wait } from '../cluster/hold.ts';
+import { RETRY_MS, type Rule, STARTING_RECHECK_MS, withTraits } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, majority, type Slot, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { reportOnly, SUSPENDED } from '../cluster/suspension.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
+import { findStartBlocker } from '../members/restart.ts';
 import { allPods, allVolumes, checkMemberSpecs, hasLostData, isVerifiedStart } from '../pods/member-predicates.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
+import { runsRevision } from '../rollout/state/revision.ts';
 import { lostWithOldMembers, mayOldMembersHaveData } from '../takeover/quorum-loss.ts';
 import { hasOldMembers } from '../takeover/state/old-members.ts';
 import { type Confirmation, evaluateConfirmation } from './confirmation.ts';
@@ -56,8 +58,8 @@ const beginRecoveryStep = (s: Bootstrapped, confirmation: Extract<Confirmation, 
 
 /** Applies if no member has a Pod or volume with data any more. */
 export const dataLost: Rule<Unlisted> = {
+  traits: (hold) => (hold.do === 'AskHuman' ? { isOutage: true } : {}),
   whileSuspended: postponeRecovery,
-  about: 'DataLost',
   evaluate: (s) => {
     if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers');
     if (mayOldMembersHaveData(s) || !s.occupied.every(hasLostData)) return undefined;
@@ -73,7 +75,7 @@ export const dataLost: Rule<Unlisted> = {
       ? 'the old members have no Pods. If their volumes are intact, recreate or scale up their StatefulSet instead of recovering'
       : 'no member has a Pod or volume with its data any more';
     const foreign = describeForeignObjects(s);
-    if (foreign !== undefined) return wait('ForeignMembers', `${lost}, but ${foreign}`, RETRY_MS);
+    if (foreign !== undefined) return { ...wait('ForeignMembers', `${lost}, but ${foreign}`, RETRY_MS), rank: 'cause' };
     const confirmation = evaluateConfirmation(s);
     if (confirmation.is === 'refused') {
       return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, confirmation.why) };
@@ -91,7 +93,9 @@ export const dataLost: Rule<Unlisted> = {
 
 /** Applies if a missing Pod is not recreated because etcd could not start with the current spec. */
 export const refusedToStart = (s: ClusterState): Step | undefined =>
-  checkMemberSpecs(s.occupied.filter((slot) => slot.pod === undefined && !slot.member.deleting));
+  withTraits(checkMemberSpecs(s.occupied.filter((slot) => slot.pod === undefined && !slot.member.deleting)), {
+    holdsBack: 'UnknownSettings',
+  });
 
 /**
  * How long members get to restart before the condition offers a recovery with data loss. On a busy node, startup takes
@@ -132,12 +136,14 @@ const SETTINGS_REASONS: readonly Reason[] = [
   'VersionUnsupported',
 ];
 
-/** The voters that only their settings keep from starting, if quorum would return with them. */
+/** The voters that only their settings or a refused Pod keep from starting, if quorum would return with them. */
 const heldBySettings = (s: ClusterState, voters: number): readonly Slot[] => {
   const intact = s.occupied.filter((slot) => !hasLostData(slot) && isVoter(s, slot));
   const held = intact.filter((slot) => {
+    // The operator keeps trying to create a missing Pod.
+    if (slot.pod === undefined) return findStartBlocker(s, slot) === undefined;
     const reason = settingsFailure(s, slot)?.reason;
-    const isNew = s.change !== undefined && hasSettingsOf(slot, s.change.wanted);
+    const isNew = s.rollout !== undefined && runsRevision(slot, s.rollout.update);
     return reason !== undefined && (isNew || SETTINGS_REASONS.includes(reason));
   });
   const running = intact.filter(
@@ -159,8 +165,14 @@ const copiedCluster = (s: ClusterState, confirmation: Confirmation): Step | unde
 };
 
 export const quorumLost: Rule<Unlisted> = {
+  traits: ({ details }, s) => ({
+    isOutage: true,
+    // The operator waits for the members to return, but the recovery that it offers needs the user's confirmation.
+    needsUser: details?.recoveryOptions !== undefined,
+    // That the user can recover from a survivor or a snapshot matters more than why the members are down.
+    ...(recoveryAdvice(s) === undefined ? {} : { rank: 'cause' }),
+  }),
   whileSuspended: postponeRecovery,
-  about: 'QuorumLost',
   evaluate: (s) => {
     const duringTakeover = lostWithOldMembers(s);
     if (duringTakeover !== undefined) return duringTakeover;
@@ -220,8 +232,8 @@ export const quorumLost: Rule<Unlisted> = {
 };
 
 export const waitForMemberList: Rule<Unlisted> = {
+  traits: () => ({ rank: 'symptom' }),
   whileSuspended: 'report',
-  about: 'MemberList',
   evaluate: ({ observed: { membership } }) =>
     wait('ClusterUnreachable', `the member list cannot be read: ${membership.why}`, STARTING_RECHECK_MS),
 };

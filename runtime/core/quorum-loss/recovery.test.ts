@@ -522,7 +522,7 @@ describe("a recovery from the cluster's own archive", () => {
         options.map((one) => one.survivor ?? one.snapshot ?? one.archive),
         expected,
       );
-      assert.equal(buildLossStatus(s, 'QuorumLost').furthest?.name, expected[0]);
+      assert.equal(buildLossStatus(s, { isLost: true }).furthest?.name, expected[0]);
     }
   });
 
@@ -546,7 +546,7 @@ describe("a recovery from the cluster's own archive", () => {
   it('is offered without a revision if the state of the archive is unknown', () => {
     const s = setup(LOST, { archive: { location } });
     assert.equal(adviceWithoutSnapshot(s).details?.recoveryOptions?.[0]?.archive, uri);
-    assert.equal(buildLossStatus(s, 'QuorumLost').archive, undefined);
+    assert.equal(buildLossStatus(s, { isLost: true }).archive, undefined);
   });
 
   it('is refused without continuous backup', () => {

@@ -9,10 +9,12 @@
 
 import type { EtcdQuorumOperation } from '../../../api/generated/etcdquorum.gen.ts';
 import { passwordClientsAdvice } from '../../../api/password-clients.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
-import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods } from '../pods/member-predicates.ts';
@@ -319,8 +321,14 @@ const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
 };
 
 export const recoverQuorum: Rule<Bootstrapped> = {
+  work: 'Recovery',
+  holdsBack: 'Recovery',
+  traits: ({ reason }) => ({
+    rank: 'cause',
+    isOutage: true,
+    needsUser: reason === 'RecoveryBlocked' || hasTrait(reason, 'stallsBootstrap'),
+  }),
   whileSuspended: 'skip',
-  about: 'Recovery',
   evaluate: (s) => {
     const { quorum, observed } = s;
     if (quorum.status.operation?.kind !== 'RecoverQuorum') return undefined;
@@ -367,5 +375,4 @@ export const deleteLostVolumes: Rule<Listed> = {
       ? { do: 'RetireLost', volumes }
       : undefined;
   },
-  deferOnFailure: () => true,
 };

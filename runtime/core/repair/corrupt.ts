@@ -5,8 +5,9 @@
  */
 
 import { activeAlarms, compareHashes } from '../cluster/alarms.ts';
+import { CHANGES, MEMBERSHIP_AND_CHANGES, wait } from '../cluster/hold.ts';
 import { chooseLeader } from '../cluster/maintenance.ts';
-import { named, RETRY_MS, type Replacement, type Rule, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Replacement, type Rule, withTraits } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, majority, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import {
@@ -21,7 +22,6 @@ import { classifyLastExit } from '../pods/exit-reasons.ts';
 import { hasQuorumWithout } from '../pods/member-predicates.ts';
 import { desiredSize, hasOldMembers } from '../takeover/state/old-members.ts';
 import { holdRepair } from './repair-budget.ts';
-import { clearSpaceAlarm } from './space.ts';
 
 /** Whether etcd fails to start because its initial corruption check found that its data differs from its peers'. */
 const failsCorruptionCheck = ({ pod }: Slot): boolean =>
@@ -73,10 +73,7 @@ const isolate = (s: ClusterState, wrong: readonly Slot[]): Step | undefined => {
   const leader = wrong.find((slot) => isLeader(s, slot));
   if (leader?.memberID === undefined) return undefined;
   const why = `the data of ${leader.member.name} differs from the other members'`;
-  const to = chooseLeader(
-    s,
-    s.occupied.filter((slot) => !wrong.includes(slot)),
-  )?.memberID;
+  const to = chooseLeader(s, { excluding: wrong, isForced: true })?.memberID;
   return to === undefined
     ? wait('DataDiffers', `${why}, but no healthy member can take over as leader`, RETRY_MS)
     : { do: 'MoveLeader', from: leader.memberID, to, why };
@@ -91,10 +88,6 @@ const containDifference = (s: Listed): Step | undefined => {
   if (wrong.length > 0) return isolate(s, wrong);
   const disputed = disputedMembers(s).map(({ member }) => member.name);
   if (disputed.length === 0) return undefined;
-  const reclaim = clearSpaceAlarm.evaluate(s);
-  if (reclaim !== undefined) return reclaim;
-  // This blocks all later rules. A new member would copy the leader and thereby give it a majority, and a member that
-  // restarts would fail its initial corruption check.
   return {
     do: 'AskHuman',
     reason: 'DataDiffers',
@@ -110,6 +103,9 @@ const holdAddition = (s: ClusterState, missing: readonly string[]): Step | undef
     : undefined;
 
 export const clearCorruptAlarm: Rule<Listed> = {
+  // Without a majority, a new member would copy the leader and thereby give it one, and a member that restarts would fail
+  // its initial corruption check.
+  holdsBack: MEMBERSHIP_AND_CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const alarms = activeAlarms(s).filter(({ alarm }) => alarm === 'CORRUPT');
@@ -139,7 +135,7 @@ export const clearCorruptAlarm: Rule<Listed> = {
       'CorruptAlarm',
       `all voters agree (${hashes}) and the alarm was raised again`,
     );
-    if (holdStep !== undefined) return holdStep;
+    if (holdStep !== undefined) return withTraits(holdStep, { holdsBack: CHANGES });
     return {
       do: 'Disarm',
       alarms,

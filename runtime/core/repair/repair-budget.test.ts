@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseObserved, START } from '../../../test/scenarios/notation.ts';
 import { type ClusterState, classify, type Slot } from '../cluster/state.ts';
+import { plan } from '../plan.ts';
 import { quorumStatus } from '../report/report.ts';
 import { holdRepair, MAX_REPAIRS, mayRepair, withRepair } from './repair-budget.ts';
 
@@ -104,7 +105,7 @@ describe('the repair records', () => {
 
   it('are part of every status that the controller writes', () => {
     const s = clusterState('repaired demo-0 DataCorrupt ago=100');
-    const due = quorumStatus({ rule: 'replacementBlocked', step: { do: 'Settled' }, sketch: '', clusterState: s });
+    const due = quorumStatus(plan(s.observed));
     assert.deepEqual(due?.status.repairs, s.quorum?.status.repairs);
     assert.equal(due?.status.repairs?.length, 1);
   });

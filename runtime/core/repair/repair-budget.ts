@@ -3,11 +3,12 @@
  * creates a volume each time, would be repeated forever. The counts are stored in the EtcdQuorum's status, so they
  * survive a restart of the controller.
  */
+
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Instant } from '../cluster/fact.ts';
-import { wait } from '../cluster/rule.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 

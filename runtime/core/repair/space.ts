@@ -16,8 +16,9 @@ import {
   type Space,
   spaceOf,
 } from '../cluster/alarms.ts';
+import { NOTHING, wait } from '../cluster/hold.ts';
 import { handOver } from '../cluster/maintenance.ts';
-import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { healthyOldMember, isAdopted, isHealthy } from '../takeover/state/old-members.ts';
@@ -86,20 +87,19 @@ const reclaimSpace = (s: ClusterState, all: readonly Measured[]): Step | undefin
   if (next === undefined) return disarm(s, all);
   // etcd would block reads as well until the snapshot has been read to its end. spaceExhausted reports the wait. The
   // archiver gives its base snapshot up by itself.
-  return s.observed.snapshotting === undefined ? defragmentForSpace(s, next, all) : undefined;
+  return s.observed.snapshotting === undefined ? defragmentForSpace(s, next) : undefined;
 };
 
 /** The next step towards defragmenting this member, if its repair budget for that cause allows it. */
 export const defragmentForSpace = (
   s: ClusterState,
   target: Measured,
-  all: readonly Measured[],
   cause: 'SpaceFragmented' | 'SpaceLow' = 'SpaceFragmented',
 ): Step | undefined => {
   const { name, pod, slot, space } = target;
   if (mayRepair(s, slot, cause).may !== 'begin') return undefined;
   return (
-    handOver(s, target, all) ?? {
+    handOver(s, target.id) ?? {
       do: 'Defragment',
       target: name,
       pod,
@@ -134,6 +134,8 @@ const disarm = (s: ClusterState, all: readonly Measured[]): Step | undefined => 
 };
 
 export const clearSpaceAlarm: Rule<Listed> = {
+  // A rollout or an expansion may be what ends the alarm.
+  holdsBack: NOTHING,
   whileSuspended: 'skip',
   evaluate: (s) => {
     if (s.quorum.status.operation !== undefined) return undefined;
@@ -171,9 +173,10 @@ const repairRefused = (s: ClusterState, all: readonly Measured[]): Step | undefi
 };
 
 /**
- * Requests manual action. Follows all rules that could help, so that it never blocks a rollout that raises the quota.
+ * Requests manual action. Follows all rules that could help, such as a rollout that raises the quota.
  */
 export const spaceExhausted: Rule<Listed> = {
+  holdsBack: ['Rollout'],
   whileSuspended: 'skip',
   evaluate: (s) => {
     if (spaceAlarms(s).length === 0) return undefined;
@@ -184,7 +187,7 @@ export const spaceExhausted: Rule<Listed> = {
     const full = all.filter(({ space }) => !hasHeadroom(space));
     if (snapshotting !== undefined && full.length > 0 && full.every(({ space }) => isFragmented(space))) {
       const message = `etcd rejects writes until its databases are defragmented, which has to wait for EtcdSnapshot ${snapshotting}. Delete that EtcdSnapshot to end the wait`;
-      return wait('DefragWaiting', message, RETRY_MS);
+      return { ...wait('DefragWaiting', message, RETRY_MS), rank: 'cause' };
     }
     const sizes = measure(s).map(
       ({ name, space: { inUse, size, quota } }) =>

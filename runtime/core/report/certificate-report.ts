@@ -42,7 +42,9 @@ export const certificatesCondition = (s: ClusterState): ConditionValue | undefin
   if (certificates === undefined) return undefined;
   const problem = firstCertificateProblem(requiredCertificates(s), cluster, namespace, now);
   if (problem !== undefined) return { status: 'False', reason: problem.reason, message: problem.message };
-  const blocker = findCertificateBlocker(s) ?? requiredCertificates(s).flatMap((one) => takenCopy(one) ?? [])[0];
+  const [blocker] = requiredCertificates(s).flatMap(
+    (required) => findCertificateBlocker(s, required) ?? takenCopy(required) ?? [],
+  );
   if (blocker !== undefined) return { status: 'False', ...blocker };
   const failure = handshakeFailure(s);
   if (failure !== undefined) return { status: 'False', ...failure };

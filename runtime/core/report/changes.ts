@@ -153,7 +153,7 @@ export const observedOutcome = ({ kind, targets, since }: Change, s: ClusterStat
     return s.slots.every(({ member }) => member.pods.length === 0) ? 'stopped' : undefined;
   }
   if (replicas === 0) return 'abandoned';
-  const { member: failed, time = '' } = s.change?.failure ?? {};
+  const { member: failed, time = '' } = s.rollout?.state === 'RolledBack' ? s.rollout.failure : {};
   if (Date.parse(time) > since && targets.some(({ member }) => member === failed)) return 'abandoned';
   const present = targets.flatMap(({ member, incarnation }) => {
     const slot = s.occupied.find((one) => one.member.name === member && one.incarnation === incarnation);

@@ -35,7 +35,7 @@ export const externalAccessStatus = (s: ClusterState): EtcdQuorumStatus['externa
   const leaf = server && inUseOf(server)?.leaf;
   return {
     mutualTLS: tls?.client?.mutual === true && requiresCertificate,
-    auth: auth?.enabled === true && requiresLogin && (auth.allowPlaintext !== true || usesTls),
+    auth: auth?.enabled === true && requiresLogin && usesTls,
     ...omitUndefined({ missingNames: leaf && externalNames.filter((host) => !isValidFor(leaf, host)) }),
   };
 };

@@ -1,10 +1,11 @@
 /** Reports settings with which members cannot run, which only the user can correct. */
+
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
-import { etcdContainer, hasSettingsOf, otherContainers, type SettingsChange } from '../cluster/settings.ts';
 import type { ClusterState } from '../cluster/state.ts';
-import { isOutdated } from '../pods/outdated.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
+import { etcdContainer, isOutdated, otherContainers, runsRevision } from '../rollout/state/revision.ts';
+import type { Rollout } from '../rollout/state/rollout.ts';
 import { type Cause, type StatusInput, summarizeProblems } from './status-input.ts';
 
 const POD_FIELDS = [
@@ -28,19 +29,19 @@ const byField = (spec: EtcdMemberSpec): Readonly<Record<string, unknown>> => ({
   'the containers that a policy or Composition adds': otherContainers(spec),
 });
 
-const changedFields = ({ previous, wanted }: SettingsChange): string => {
-  const [from, to] = [byField(previous.spec), byField(wanted.spec)];
+const changedFields = ({ current, update }: Rollout): string => {
+  const [from, to] = [byField(current.spec), byField(update.spec)];
   const fields = Object.keys({ ...from, ...to }).filter((field) => !equalJson(from[field], to[field]));
   return fields.length === 0 ? 'the Pod template' : fields.join(', ');
 };
 
 /** The change that was given up. */
-export const failedChange = ({ change }: ClusterState): Cause | undefined => {
-  if (change?.failure === undefined) return undefined;
-  const { member, reason, message } = change.failure;
+export const failedChange = ({ rollout }: ClusterState): Cause | undefined => {
+  if (rollout?.state !== 'RolledBack') return undefined;
+  const { member, reason, message } = rollout.failure;
   return {
     reason: 'RolloutFailed',
-    message: `the change of ${changedFields(change)} failed on ${member} with ${reason}, so the members keep their previous settings: ${message}`,
+    message: `the change of ${changedFields(rollout)} failed on ${member} with ${reason}, so the members keep their previous settings: ${message}`,
     details: { members: [member] },
   };
 };
@@ -51,7 +52,9 @@ export const failingMembers = ({ s, problems }: StatusInput): Cause | undefined 
   const failing = problems.filter(({ name, report }) => {
     const slot = s.occupied.find(({ member }) => member.name === name);
     const isAboutToChange =
-      slot !== undefined && (isOutdated(slot) || (s.change !== undefined && !hasSettingsOf(slot, s.change.wanted)));
+      slot !== undefined &&
+      (isOutdated(slot) ||
+        (s.rollout !== undefined && s.rollout.state !== 'Blocked' && !runsRevision(slot, s.rollout.update)));
     const failure = slot === undefined || isAboutToChange ? undefined : settingsFailure(s, slot);
     // A crash-looping container runs for a moment now and then, which must not reset the condition.
     return failure?.reason === report.reason && (failure.isLasting || before?.reason === failure.reason);

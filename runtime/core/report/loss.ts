@@ -1,7 +1,6 @@
 /** Records a quorum loss: when it started, and which members and backups still have data. */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import type { Topic } from '../cluster/rule.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { isSameConfirmation, toRecordedConfirmation } from '../quorum-loss/confirmation.ts';
 import {
@@ -36,12 +35,12 @@ const mostRecentSource = (
  */
 export const buildLossStatus = (
   s: ClusterState,
-  about: Topic | undefined,
+  { isLost }: { readonly isLost: boolean },
 ): Pick<EtcdQuorumStatus, 'loss' | 'survivors' | 'snapshots' | 'archive' | 'furthest'> => {
   const { status, spec } = s.quorum ?? {};
-  const isLost = about === 'QuorumLost' || about === 'DataLost';
+
   // While a snapshot is being downloaded, the old members keep running, and an unreachable one may come back.
-  const isUntouched = isLost || (about === 'Recovery' && status?.operation?.step === 'filling');
+  const isUntouched = status?.operation?.kind === 'RecoverQuorum' ? status.operation.step === 'filling' : isLost;
   if (s.observed.membership.known || (status?.loss === undefined && !isLost)) return {};
   const consent = spec?.recovery?.clusterID === s.clusterID ? spec?.recovery : undefined;
   const prior =

@@ -48,17 +48,17 @@ export type MemberReport = {
   readonly details: MemberDetails | undefined;
 };
 
-const report = (
-  phase: MemberReport['phase'],
-  reason: Reason,
-  message: string,
-  isProblem = false,
-  details: MemberDetails = {},
-): MemberReport => ({
+const state = (phase: MemberReport['phase'], reason: Reason, message: string): MemberReport => ({
   phase,
   reason,
   message,
-  isProblem,
+  isProblem: false,
+  details: {},
+});
+
+const problem = (phase: MemberReport['phase'], reason: Reason, message: string, details: MemberDetails = {}) => ({
+  ...state(phase, reason, message),
+  isProblem: true,
   details,
 });
 
@@ -72,7 +72,7 @@ const nodeReport = (s: ClusterState, slot: Slot, phase: MemberReport['phase']): 
   const loss = isRestoring ? seedNodeLoss(s, slot.pod, slot.volume) : nodeLoss(s, slot);
   if (loss === undefined) return undefined;
   const message = isRestoring ? loss.why : loss.message;
-  return report(phase, 'NodeLost', message, true, {
+  return problem(phase, 'NodeLost', message, {
     ...omitUndefined({ node: loss.node }),
     etcdReachable: loss.etcdReachable === true,
     ...withoutReplacement(message, loss.at === undefined || loss.confirmed ? message : loss.why),
@@ -83,30 +83,34 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
   const { pod, volume } = slot;
   const phase = restarting ? 'Restarting' : 'Provisioning';
   if (pod === undefined && isSuspended(s))
-    return report(phase, 'ClusterSuspended', 'its Pod is missing, and is not created while spec.suspend is true', true);
-  if (pod === undefined) return report(phase, restarting ? 'Restarting' : 'Starting', 'creating its Pod');
+    return problem(phase, 'ClusterSuspended', 'its Pod is missing, and is not created while spec.suspend is true');
+  if (pod === undefined) return state(phase, restarting ? 'Restarting' : 'Starting', 'creating its Pod');
   if (waitsAfterDrain(s, slot))
-    return report(phase, 'Restarting', `Pod ${pod.name} is waiting for a node after a drain`);
+    return state(phase, 'Restarting', `Pod ${pod.name} is waiting for a node after a drain`);
   const nodeProblem = nodeReport(s, slot, phase);
   if (nodeProblem !== undefined) return nodeProblem;
-  if (pod.deleting) return report(phase, 'Restarting', `Pod ${pod.name} is terminating`);
+  if (pod.deleting) return state(phase, 'Restarting', `Pod ${pod.name} is terminating`);
   const isInGracePeriod = s.observed.now - pod.createdAt < SCHEDULING_GRACE_MS;
   if (volume?.problem !== undefined && !isInGracePeriod) {
-    return report(phase, 'VolumeNotProvisioned', `volume ${volume.name}: ${volume.problem}`, true);
+    return problem(phase, 'VolumeNotProvisioned', `volume ${volume.name}: ${volume.problem}`);
   }
   if (pod.unschedulable !== undefined && !isInGracePeriod) {
-    return report(phase, 'Unschedulable', `Pod ${pod.name}: ${pod.unschedulable}`, !waitsForNewNode(s, slot));
+    return (waitsForNewNode(s, slot) ? state : problem)(
+      phase,
+      'Unschedulable',
+      `Pod ${pod.name}: ${pod.unschedulable}`,
+    );
   }
-  const problem = containerProblem(s, slot, pod, !restarting);
-  if (problem !== undefined) return report(phase, problem.reason, problem.message, true, problem.details);
+  const failure = containerProblem(s, slot, pod, !restarting);
+  if (failure !== undefined) return problem(phase, failure.reason, failure.message, failure.details);
   if (!restarting && isWaitingForDns(s, pod)) {
-    return report(
+    return state(
       phase,
       'Starting',
       `Pod ${pod.name} is restarting because the other members could not resolve its DNS name yet`,
     );
   }
-  return report(
+  return state(
     phase,
     restarting ? 'Restarting' : 'Starting',
     pod.container.state === 'running'
@@ -143,29 +147,27 @@ const alarmReport = (s: ClusterState, slot: Slot): MemberReport | undefined => {
     const reported = compareHashes(s)?.reported.find((one) => one.slot === slot)?.reported;
     const differs =
       compareHashes(s)?.differing.includes(slot) === true ? ', but the majority has a different hash' : '';
-    return report(
+    return problem(
       'Voter',
       'CorruptAlarm',
       `etcd rejects all writes because the members' data differs${reported === undefined ? '' : `; hash of ${reported}${differs}`}`,
-      true,
     );
   }
   const difference = describeDifference(s, slot);
-  if (difference !== undefined) return report('Voter', 'DataDiffers', difference, true);
+  if (difference !== undefined) return problem('Voter', 'DataDiffers', difference);
   const space = spaceOf(slot);
   if (space === undefined) return undefined;
   const quota = formatBytes(space.quota);
   const full = alarms.filter(({ alarm }) => alarm === 'NOSPACE');
   if (full.some(({ memberId }) => memberId === memberID) || (full.length > 0 && !hasHeadroom(space))) {
-    return report(
+    return problem(
       'Voter',
       'SpaceExhausted',
       `etcd rejects all writes until every member's database has free space below its quota, which is ${quota} for this member`,
-      true,
     );
   }
   const low = slot.serving && full.length === 0 ? lowSpaceWarning(slot, space) : undefined;
-  return low === undefined ? undefined : report('Voter', 'SpaceLow', low, true);
+  return low === undefined ? undefined : problem('Voter', 'SpaceLow', low);
 };
 
 /** Whether a volume that is not in the cache may only have lost its labels, which labelAgain finds out and repairs. */
@@ -174,104 +176,144 @@ const mayBeUnlabelled = ({ observed: { unlabelled } }: ClusterState, { member }:
   (!unlabelled.known ||
     unlabelled.value.some(({ kind, name }) => kind === 'volume' && name === incarnationName(member.name, incarnation)));
 
-/** The state of one slot. */
-export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
-  const { member, incarnation, pod, volume, wantsMemoryStorage, identity, entry } = slot;
+type Check = (s: ClusterState, slot: Slot, incarnation: string) => MemberReport | undefined;
+
+const emptySlotReport = (s: ClusterState, slot: Slot): MemberReport => {
+  if (isAdopted(s) && s.slots.indexOf(slot) < (s.quorum?.status.takingOver?.size ?? 0))
+    return state('Pending', 'AdoptedInPlace', 'this slot stays empty until the adopted members are replaced');
+  return slot.member.status.phase === 'Removed' || isSpare(s, slot)
+    ? state('Removed', REMOVED.reason, REMOVED.message)
+    : state('Pending', 'Creating', 'no member has been started in this slot yet');
+};
+
+/** The restored member's cluster ID differs from the recorded one until the controller records the new ID. */
+const replacingData: Check = (s, { member, pod, identity }, incarnation) => {
   const operation = s.quorum?.status.operation;
-  const leaving =
-    operation?.target === member.name && (operation.kind === 'RemoveMember' || operation.kind === 'ReplaceMember');
-  if (incarnation === undefined) {
-    if (isAdopted(s) && s.slots.indexOf(slot) < (s.quorum?.status.takingOver?.size ?? 0))
-      return report('Pending', 'AdoptedInPlace', 'this slot stays empty until the adopted members are replaced');
-    return member.status.phase === 'Removed' || isSpare(s, slot)
-      ? report('Removed', REMOVED.reason, REMOVED.message)
-      : report('Pending', 'Creating', 'no member has been started in this slot yet');
-  }
-  // The new member's cluster ID differs from the recorded one until the controller records the new ID.
   const isNew = operation?.target === member.name && operation.incarnation === incarnation;
-  if (operation?.kind === 'RestoreInPlace' && (pod?.voterRole !== true || isNew)) {
-    return report('Restarting', 'Restoring', "replacing the cluster's data with a snapshot");
-  }
-  if (operation?.kind === 'RecoverQuorum' && isNew && identity.is === 'foreign') {
-    return report(
-      'Restarting',
-      'Recovering',
-      'serving the recovered data; the operator is recording the new cluster ID',
-    );
-  }
-  const origin = operation?.kind === 'RecoverQuorum' ? undefined : copiedFrom(s, slot);
-  if (origin !== undefined) {
-    const remedy = s.observed.membership.known ? `: delete EtcdMember ${member.name} to replace it` : '';
-    return report('Failed', 'VolumeCopied', `its volume was ${copyWarning(origin)}${remedy}`, true);
-  }
-  const isReplaced = isOfReplacedCluster(s, slot) && !slot.serving;
-  if (identity.is === 'foreign' && !(isReplaced && pod?.deleting === true)) {
-    const describe = (isOnlyMember: boolean): string =>
-      `${identity.why}; ${wantsMemoryStorage ? 'its Pod is stopped' : `its volume is kept: ${refusalRemedy(member.name, isOnlyMember)}`}`;
-    const message = describe(s.occupied.length === 1);
-    return report('Failed', identity.reason, message, true, withoutReplacement(message, describe(true)));
-  }
+  if (operation?.kind === 'RestoreInPlace' && (pod?.voterRole !== true || isNew))
+    return state('Restarting', 'Restoring', "replacing the cluster's data with a snapshot");
+  return operation?.kind === 'RecoverQuorum' && isNew && identity.is === 'foreign'
+    ? state('Restarting', 'Recovering', 'serving the recovered data; the operator is recording the new cluster ID')
+    : undefined;
+};
+
+const copiedVolume: Check = (s, slot) => {
+  const origin = s.quorum?.status.operation?.kind === 'RecoverQuorum' ? undefined : copiedFrom(s, slot);
+  if (origin === undefined) return undefined;
+  const remedy = s.observed.membership.known ? `: delete EtcdMember ${slot.member.name} to replace it` : '';
+  return problem('Failed', 'VolumeCopied', `its volume was ${copyWarning(origin)}${remedy}`);
+};
+
+const isReplaced = (s: ClusterState, slot: Slot): boolean => isOfReplacedCluster(s, slot) && !slot.serving;
+
+const foreignIdentity: Check = (s, slot) => {
+  const { member, pod, identity, wantsMemoryStorage } = slot;
+  if (identity.is !== 'foreign' || (isReplaced(s, slot) && pod?.deleting === true)) return undefined;
+  const describe = (isOnlyMember: boolean): string =>
+    `${identity.why}; ${wantsMemoryStorage ? 'its Pod is stopped' : `its volume is kept: ${refusalRemedy(member.name, isOnlyMember)}`}`;
+  const message = describe(s.occupied.length === 1);
+  return problem('Failed', identity.reason, message, withoutReplacement(message, describe(true)));
+};
+
+/** Once the Pod with the wrong data has stopped, only the member's own status remembers why. */
+const rejectedData: Check = (_, slot) => {
+  const { member, pod } = slot;
   const refusal = refusalOf(slot);
-  if (refusal !== undefined && !member.requests.includes('retry') && pod?.deleting !== false) {
-    const reported = member.status.conditions?.find(({ type }) => type === 'Ready')?.message;
-    return { ...report('Failed', refusal, reported ?? '', true), details: member.status.readyDetails };
+  if (refusal === undefined || member.requests.includes('retry') || pod?.deleting === false) return undefined;
+  const reported = member.status.conditions?.find(({ type }) => type === 'Ready')?.message;
+  return { ...problem('Failed', refusal, reported ?? ''), details: member.status.readyDetails };
+};
+
+const leaving: Check = (s, slot) => {
+  const { kind, target } = s.quorum?.status.operation ?? {};
+  const isTarget = target === slot.member.name;
+  if (isTarget && kind === 'ReplaceMember') return state('Leaving', 'Replacing', 'this member is being replaced');
+  if (isTarget && kind === 'RemoveMember') return state('Leaving', 'Leaving', 'this member is being removed');
+  return isReplaced(s, slot) && isPodless(slot)
+    ? state('Leaving', 'Replacing', "the cluster's data was replaced, so a new member will take over this slot")
+    : undefined;
+};
+
+const paused: Check = (s) =>
+  isPaused(s) && s.clusterID !== undefined
+    ? state('Paused', 'Paused', 'replicas is 0: identity and volume are kept')
+    : undefined;
+
+const lostData: Check = (s, slot, incarnation) => {
+  const { member, volume, wantsMemoryStorage } = slot;
+  const name = incarnationName(member.name, incarnation);
+  const hasStarted = s.clusterID !== undefined && member.recordedPod === name;
+  if (wantsMemoryStorage) {
+    const message = 'its Pod is gone, so its in-memory data is lost';
+    return hasStarted && isPodless(slot) ? problem('Failed', 'MemoryLost', message) : undefined;
   }
-  if (leaving) {
-    return operation.kind === 'ReplaceMember'
-      ? report('Leaving', 'Replacing', 'this member is being replaced')
-      : report('Leaving', 'Leaving', 'this member is being removed');
-  }
-  if (isReplaced && isPodless(slot)) {
-    return report('Leaving', 'Replacing', "the cluster's data was replaced, so a new member will take over this slot");
-  }
-  if (isPaused(s) && s.clusterID !== undefined) {
-    return report('Paused', 'Paused', 'replicas is 0: identity and volume are kept');
-  }
-  const hasStarted = member.recordedPod === incarnationName(member.name, incarnation);
-  const isVolumeGone =
-    !wantsMemoryStorage && (volume === undefined ? !mayBeUnlabelled(s, slot, incarnation) : volume.deleting);
-  if (slot.serving && isVolumeGone) {
-    return report(
-      'Voter',
-      'VolumeLost',
-      'its volume was deleted, so its data will be lost when its Pod terminates',
-      true,
-    );
-  }
-  if (s.clusterID !== undefined && hasStarted && wantsMemoryStorage && isPodless(slot)) {
-    return report('Failed', 'MemoryLost', 'its Pod is gone, so its in-memory data is lost', true);
-  }
-  if (s.clusterID !== undefined && hasStarted && isVolumeGone) {
-    return report('Failed', 'VolumeLost', `volume ${incarnationName(member.name, incarnation)} is gone`, true);
-  }
-  if (pod?.tlsFailure !== undefined) {
-    const phase = slot.serving ? 'Voter' : slot.volume?.memberID === undefined ? 'Provisioning' : 'Restarting';
-    return report(phase, 'TLSHandshakeFailed', handshakeMessage(pod), true);
-  }
+  if (volume === undefined ? mayBeUnlabelled(s, slot, incarnation) : !volume.deleting) return undefined;
+  if (slot.serving)
+    return problem('Voter', 'VolumeLost', 'its volume was deleted, so its data will be lost when its Pod terminates');
+  return hasStarted ? problem('Failed', 'VolumeLost', `volume ${name} is gone`) : undefined;
+};
+
+const failedHandshake: Check = (_, { pod, serving, volume }) => {
+  const phase = serving ? 'Voter' : volume?.memberID === undefined ? 'Provisioning' : 'Restarting';
+  return pod?.tlsFailure === undefined ? undefined : problem(phase, 'TLSHandshakeFailed', handshakeMessage(pod));
+};
+
+/** A lack of space must not hide that the expansion which was meant to end it has failed. */
+const alarmOrSpace: Check = (s, slot) => {
   const alarmed = alarmReport(s, slot);
   const notGrown = slot.serving ? expansionFailure(s, slot) : undefined;
-  // A lack of space must not hide that the expansion which was meant to end it has failed.
-  if (alarmed !== undefined)
-    return notGrown === undefined ? alarmed : { ...alarmed, message: `${alarmed.message}; ${notGrown}` };
-  if (notGrown !== undefined) return report('Voter', 'VolumeNotGrown', notGrown, true);
-  // A member whose disk hangs is not ready.
+  if (notGrown === undefined) return alarmed;
+  return alarmed === undefined
+    ? problem('Voter', 'VolumeNotGrown', notGrown)
+    : { ...alarmed, message: `${alarmed.message}; ${notGrown}` };
+};
+
+/** A member whose disk hangs is not ready, so slowness can also explain why a member does not serve. */
+const slowness: Check = (s, slot) => {
+  const { pod, member } = slot;
   const slow = pod !== undefined && !pod.deleting && isVerifiedStart(pod) ? describeSlowness(s, slot) : undefined;
   const explainsIt = pod?.etcd.known === true || member.status.slowness?.cause === 'Hung';
-  if (slow !== undefined && (slot.serving || (explainsIt && nodeLoss(s, slot) === undefined))) {
-    const diverted = pod?.diverted === true ? '; it gets no new clients from the client Service' : '';
-    return report('Voter', 'MemberSlow', `${slow}${diverted}`, true);
+  if (slow === undefined || !(slot.serving || (explainsIt && nodeLoss(s, slot) === undefined))) return undefined;
+  const diverted = pod?.diverted === true ? '; it gets no new clients from the client Service' : '';
+  return problem('Voter', 'MemberSlow', `${slow}${diverted}`);
+};
+
+const serving: Check = (_, slot) => {
+  if (!slot.serving) return undefined;
+  const low = lowMemoryWarning(slot);
+  if (low === undefined) return state('Voter', 'Serving', 'serving clients');
+  return (low.isLimit ? problem : state)('Voter', 'MemoryLow', low.message);
+};
+
+/** The first check that applies describes the member. One to which none applies is starting. */
+const CHECKS: readonly Check[] = [
+  replacingData,
+  copiedVolume,
+  foreignIdentity,
+  rejectedData,
+  leaving,
+  paused,
+  lostData,
+  failedHandshake,
+  alarmOrSpace,
+  slowness,
+  serving,
+];
+
+/** The state of one slot. */
+export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
+  const { member, incarnation, pod, volume, entry } = slot;
+  if (incarnation === undefined) return emptySlotReport(s, slot);
+  for (const check of CHECKS) {
+    const found = check(s, slot, incarnation);
+    if (found !== undefined) return found;
   }
-  const low = slot.serving ? lowMemoryWarning(slot) : undefined;
-  if (low !== undefined) return report('Voter', 'MemoryLow', low.message, low.isLimit);
-  if (slot.serving) return report('Voter', 'Serving', 'serving clients');
-  const joined =
-    member.status.phase === 'Voter' || member.status.phase === 'Restarting' || slot.volume?.memberID !== undefined;
-  if (entry.known && entry.value?.isLearner === true && pod?.container.state === 'running') {
-    return report('Learner', 'Learner', 'catching up with the leader');
-  }
+  const learner = entry.known && entry.value?.isLearner === true ? entry.value : undefined;
+  if (learner !== undefined && pod?.container.state === 'running')
+    return state('Learner', 'Learner', 'catching up with the leader');
+  const hasJoined = ['Voter', 'Restarting'].includes(member.status.phase ?? '') || volume?.memberID !== undefined;
   // A learner that has not published its name has never started, whatever phase was written for its slot before.
-  const isJoining = entry.known && entry.value?.isLearner === true && entry.value.name === '';
-  return startingReport(s, slot, s.clusterID !== undefined && joined && !isJoining);
+  return startingReport(s, slot, s.clusterID !== undefined && hasJoined && learner?.name !== '');
 };
 
 /** The status to write, or undefined if no write is needed. */

@@ -2,6 +2,7 @@
  * Distinguishes planned downtime, caused by the controller or requested by the user, from failures. During planned
  * downtime the phase names the change, and the cluster is not Degraded.
  */
+
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Instant } from '../cluster/fact.ts';
 import { isBeingDefragmented } from '../cluster/maintenance.ts';
@@ -10,10 +11,11 @@ import { type ClusterState, isCordoned, isHealthyVoter, isSuspended, type Slot }
 import { activeSurge } from '../cluster/surge.ts';
 import { isRegainingMembers } from '../members/regaining.ts';
 import { isTerminal } from '../pods/member-predicates.ts';
-import { isOutdated } from '../pods/outdated.ts';
 import { NEW_NODE_TIMEOUT_MS } from '../pods/settings-failure.ts';
+import { hasOutdatedTrust } from '../rollout/restarts.ts';
+import { isOutdated } from '../rollout/state/revision.ts';
+import { isHalted } from '../rollout/state/rollout.ts';
 import { desiredSize, hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
-import { hasOutdatedTrust } from '../updates/rollout.ts';
 
 type Phase = NonNullable<EtcdQuorumStatus['phase']>;
 
@@ -29,7 +31,7 @@ const previousPhase = (s: ClusterState): Phase | undefined => s.quorum?.status.p
 const needsRestart = (s: ClusterState, slot: Slot): boolean =>
   isOutdated(slot) ||
   hasOutdatedTrust(s, slot) ||
-  (s.quorum !== undefined && s.change?.failure === undefined && slot.member.spec.version !== s.quorum.spec.version);
+  (s.quorum !== undefined && !isHalted(s.rollout) && slot.member.spec.version !== s.quorum.spec.version);
 
 /** Whether the member needed a restart when its Pod started terminating. */
 const neededRestart = (s: ClusterState, slot: Slot): boolean =>
@@ -90,7 +92,7 @@ export const waitsForNewNode = (s: ClusterState, slot: Slot): boolean => {
   if (kind === 'AddMember' && target === slot.member.name) return !isRegainingMembers(s);
   const before = previousPhase(s);
   if (s.clusterID === undefined || before === 'Bootstrapping' || before === 'Resuming') return true;
-  return before === 'Updating' && s.occupied.length > 1 && s.change?.failure === undefined;
+  return before === 'Updating' && s.occupied.length > 1 && s.rollout?.state !== 'RolledBack';
 };
 
 /**

@@ -11,18 +11,19 @@ import { currentCaRotation, describeCaRotation } from '../certificates/ca-change
 import { activeAlarms, isNearQuota } from '../cluster/alarms.ts';
 import { historyWarning } from '../cluster/compaction.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
+import { toConditionStatus } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
-import { isHealthyVoter, isListed, isSuspended, majority } from '../cluster/state.ts';
+import { isHealthyVoter, isSuspended, majority } from '../cluster/state.ts';
 import { SUSPENDED } from '../cluster/suspension.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal } from '../pods/member-predicates.ts';
-import { measureAdopted, spaceExhausted } from '../repair/space.ts';
+import { measureAdopted } from '../repair/space.ts';
 import { scaledUpWarning } from '../takeover/report.ts';
 import { hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
 import { failedChange, failingMembers } from './failed-settings.ts';
 import { mayGetNewNode } from './planned.ts';
-import { type Cause, type StatusInput, summarizeProblems } from './status-input.ts';
+import { byUrgency, type Cause, findQuestion, type StatusInput, summarizeProblems } from './status-input.ts';
 import { evaluateProgress, type Progress } from './waiting.ts';
 
 type State = StatusInput & Progress;
@@ -30,28 +31,39 @@ type State = StatusInput & Progress;
 /** How long a seed Pod may wait for its node and volume before that is reported. */
 const RESTORE_GRACE_MS = 10_000;
 
-const available = (state: State): ConditionValue => {
-  const { s, decision, phase, replicas, serving, voters, isReconciled, membershipChange, notReadyCause } = state;
-  const { step, about } = decision;
-  if (phase === 'Paused')
-    return { status: 'False', reason: 'Paused', message: 'replicas is 0: identity and volumes are kept' };
-  if (phase === 'QuorumLost') {
-    const fallback =
-      about === 'Recovery' ? 'recovery is in progress; see status.operation of the EtcdQuorum' : 'no quorum';
-    return {
-      status: 'False',
-      reason: step.do === 'AskHuman' && step.reason === 'AllDataLost' ? 'AllDataLost' : 'QuorumLost',
-      message: 'message' in step ? step.message : fallback,
-      ...omitUndefined({ details: 'message' in step ? step.details : undefined }),
-    };
-  }
+const causeOfOutage = ({ s, holds }: State): ConditionValue => {
+  const outage = holds.find(({ isOutage }) => isOutage);
+  const fallback =
+    s.quorum?.status.operation?.kind === 'RecoverQuorum'
+      ? 'recovery is in progress; see status.operation of the EtcdQuorum'
+      : 'no quorum';
+  return {
+    status: 'False',
+    reason: outage?.reason === 'AllDataLost' ? 'AllDataLost' : 'QuorumLost',
+    message: outage?.message ?? fallback,
+    ...omitUndefined({ details: outage?.details }),
+  };
+};
+
+/** Why new clients cannot connect, even to members that serve. */
+const causeOfTlsFailure = ({ s, serving }: State): ConditionValue | undefined => {
   const expired = expiredInUse(s.observed.certificates, s.observed.now);
   if (expired?.role === 'server') return { status: 'False', reason: expired.reason, message: expired.message };
   const failure = handshakeFailure(s);
-  if (failure !== undefined && s.occupied.every((slot) => !slot.serving || slot.pod?.tlsFailure !== undefined)) {
-    // With mutual TLS, the members may be rejecting only the controller's certificate.
-    return { ...failure, status: serving > 0 && s.quorum?.spec.tls?.client?.mutual === true ? 'Unknown' : 'False' };
-  }
+  if (failure === undefined || s.occupied.some((slot) => slot.serving && slot.pod?.tlsFailure === undefined))
+    return undefined;
+  // With mutual TLS, the members may be rejecting only the controller's certificate.
+  return { ...failure, status: serving > 0 && s.quorum?.spec.tls?.client?.mutual === true ? 'Unknown' : 'False' };
+};
+
+const available = (state: State): ConditionValue => {
+  if (state.phase === 'Paused')
+    return { status: 'False', reason: 'Paused', message: 'replicas is 0: identity and volumes are kept' };
+  return state.phase === 'QuorumLost' ? causeOfOutage(state) : (causeOfTlsFailure(state) ?? availableByMembers(state));
+};
+
+const availableByMembers = (state: State): ConditionValue => {
+  const { s, phase, replicas, serving, voters, isReconciled, membershipChange, notReadyCause } = state;
   // The Pods of a StatefulSet may be ready whatever the state of etcd.
   if (serving > 0 && s.occupied.length === 0 && phase === 'Degraded' && !s.observed.membership.known)
     return { ...notReadyCause, status: 'Unknown' };
@@ -103,35 +115,28 @@ const isPastDeadline = ({ s: { quorum, observed } }: StatusInput): boolean => {
 
 /**
  * Describes what the controller is currently waiting for, as a suffix to the overall progress message. It is added only
- * after the deadline, because otherwise every step would cost a status write. Starting members and an unreadable member
- * list are covered by other messages.
+ * after the deadline, because otherwise every step would cost a status write.
  */
-const describeCurrentWait = ({ decision: { about, step }, notReadyCause }: State): string =>
-  step.do !== 'Wait' ||
-  about === 'MemberList' ||
-  about === 'StartingMembers' ||
-  hasTrait(step.reason, 'dataRefused') ||
-  notReadyCause.message.includes(step.message)
-    ? ''
-    : `; now: ${step.message}`;
+const describeCurrentWait = ({ holds, notReadyCause }: State): string => {
+  const hold = holds.find(({ rank, reason }) => rank !== 'symptom' && !hasTrait(reason, 'dataRefused'));
+  return hold === undefined || notReadyCause.message.includes(hold.message) ? '' : `; now: ${hold.message}`;
+};
+
+/** An expansion that was refused, or that has failed while the database is full, which the other conditions report. */
+const failedExpansion = ({ s, holds }: State): Cause | undefined => {
+  const isFull = holds.some(({ reason }) => reason === 'SpaceExhausted');
+  const [message] = isFull ? s.occupied.flatMap((slot) => expansionFailure(s, slot) ?? []) : [];
+  const refusal = holds.find(({ reason, isRefusal }) => isRefusal && reason === 'VolumeNotGrown');
+  return refusal ?? (message === undefined ? undefined : { reason: 'VolumeNotGrown', message });
+};
 
 const progressing = (state: State): ConditionValue => {
-  const { s, decision, phase, isReconciled, notReadyCause } = state;
+  const { s, holds, phase, isReconciled, notReadyCause } = state;
   if (isSuspended(s)) return { status: 'False', ...SUSPENDED };
-  // The other conditions report the full database, which would hide that the attempt to enlarge it has failed.
-  const isFull = decision.step.do === 'AskHuman' && decision.step.reason === 'SpaceExhausted';
-  const [notGrown] = isFull ? s.occupied.flatMap((slot) => expansionFailure(s, slot) ?? []) : [];
-  if (notGrown !== undefined) return { status: 'False', reason: 'VolumeNotGrown', message: notGrown };
-  if (decision.step.do === 'AskHuman') return { ...decision.step, status: 'False' };
-  const failed = failedChange(s);
-  if (failed !== undefined) return { ...failed, status: 'False' };
-  // False, so that the progress deadline starts with the rollout itself.
-  if (decision.step.do === 'Wait' && decision.step.reason === 'RolloutQueued')
-    return { ...decision.step, status: 'False' };
-  // Members keep serving during volume expansion, but the cluster does not match the spec until it completes.
-  if (decision.step.do === 'Wait' && decision.step.reason === 'VolumeGrowing')
-    return { ...decision.step, status: 'True' };
-  if (state.error?.reason === 'VolumeNotGrown') return { ...state.error, status: 'False' };
+  const stopped = failedExpansion(state) ?? findQuestion(state) ?? failedChange(s);
+  if (stopped !== undefined) return { ...stopped, status: 'False' };
+  const decisive = holds.find(({ isProgressing }) => isProgressing !== undefined);
+  if (decisive !== undefined) return { ...decisive, status: toConditionStatus(decisive.isProgressing === true) };
   const change = isReconciled ? currentCaRotation(s) : undefined;
   if (change !== undefined) return { status: 'True', reason: 'CaChanging', message: describeCaRotation(change) };
   if (isReconciled && isAdopted(s)) {
@@ -173,16 +178,14 @@ const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefine
 };
 
 /** Why the initial restore of a new cluster is not progressing. No member exists yet that could report it. */
-const failingRestore = ({ s, decision: { about, step } }: StatusInput): Cause | undefined => {
+const failingRestore = ({ s, holds }: StatusInput): Cause | undefined => {
   const { operation, conditions = [] } = s.quorum?.status ?? {};
-  if (operation?.kind !== 'Restore') {
-    const isBlocked = about === 'RestoreAtStart' && 'message' in step && !hasTrait(step.reason, 'normalBeforeRestore');
-    return isBlocked ? step : undefined;
-  }
+  const fault = holds.find(({ isFault }) => isFault);
+  if (operation?.kind !== 'Restore') return fault;
   const began = Date.parse(operation.since);
   if (s.observed.now - began < RESTORE_GRACE_MS) return undefined;
   const waitsForNode = allPods(s).some((pod) => mayGetNewNode(s, pod));
-  if (step.do === 'Wait' && step.reason !== 'Restoring' && !waitsForNode) return step;
+  if (fault !== undefined && !waitsForNode) return fault;
   // Every retry looks healthy at first. Setting the condition to False would reset an alert's `for` timer, so the alert
   // would never fire.
   const before = conditions.find(({ type, status }) => type === 'Degraded' && status === 'True');
@@ -193,73 +196,74 @@ const failingRestore = ({ s, decision: { about, step } }: StatusInput): Cause | 
 };
 
 const degraded = (state: State): ConditionValue => {
-  const { error, phase, problems, notReadyCause } = state;
+  const { holds, phase, problems, notReadyCause } = state;
   const [problem] = problems;
   if (problem !== undefined) return { ...summarizeProblems(problems, problem.report.reason), status: 'True' };
-  if (error !== undefined) return { ...error, status: 'True' };
+  const refusal = holds.find(({ isRefusal }) => isRefusal);
+  if (refusal !== undefined) return { ...refusal, status: 'True' };
   if (phase === 'QuorumLost' || phase === 'Degraded') return { ...notReadyCause, status: 'True' };
   const risk = failingRestore(state) ?? clusterLevelRisk(state);
   if (risk !== undefined) return { ...risk, status: 'True' };
   return { status: 'False', reason: phase === 'Paused' ? 'Paused' : 'Settled', message: 'no member reports a problem' };
 };
 
-const stalled = (state: State): ConditionValue => {
-  const { s, decision, phase, problems, membershipChange } = state;
-  const { about, step } = decision;
-  if (step.do === 'AskHuman') return { ...step, status: 'True' };
-  const failed = failedChange(s) ?? failingMembers(state);
-  if (failed !== undefined) return { ...failed, status: 'True' };
-  const failing = failingRestore(state);
-  if (failing !== undefined && hasTrait(failing.reason, 'stallsBootstrap')) return { ...failing, status: 'True' };
-  // A rejected expansion is retried, so the rule that asks for space is not reached.
-  const full = step.do === 'GrowVolumes' && isListed(s) ? spaceExhausted.evaluate(s) : undefined;
-  if (full?.do === 'AskHuman') return { ...full, status: 'True' };
-  // Members that need manual action. With quorum, the controller replaces an unrecoverable member by itself.
+/** With quorum, the controller replaces a member that cannot recover by itself, unless it has rejected its data. */
+const stuckMember = ({ phase, problems }: State): Cause | undefined => {
   const stuck = problems.find(
     ({ report }) => hasTrait(report.reason, 'dataRefused') || (phase === 'QuorumLost' && report.phase === 'Failed'),
   );
-  if (stuck !== undefined) return { ...summarizeProblems([stuck], stuck.report.reason), status: 'True' };
-  // The operator waits for the members to return, but the recovery that it offers needs the user's confirmation.
-  if (phase === 'QuorumLost' && step.do === 'Wait' && step.details?.recoveryOptions !== undefined)
-    return { ...step, status: 'True' };
-  if (membershipChange?.reason === 'TakeoverConsent') return { ...membershipChange, status: 'True' };
-  // A single member cannot be replaced until replicas is increased. The cluster is healthy, so no other condition
-  // reports this.
-  if (about === 'BlockedReplacement' && step.do === 'Wait' && s.occupied.length === 1)
-    return { ...step, status: 'True' };
-  return { status: 'False', reason: 'Settled', message: 'no manual action is needed' };
+  return stuck && summarizeProblems([stuck], stuck.report.reason);
 };
 
-const ready = ({ phase, replicas, serving, isReconciled, notReadyCause }: State): ConditionValue => {
-  if (isReconciled)
-    return { status: 'True', reason: 'QuorumHealthy', message: `${serving} of ${replicas} members are serving` };
+/** What the user has to do something about. */
+const findStall = (state: State): Cause | undefined => {
+  const restore = failingRestore(state);
+  return (
+    findQuestion(state) ??
+    failedChange(state.s) ??
+    failingMembers(state) ??
+    (restore !== undefined && hasTrait(restore.reason, 'stallsBootstrap') ? restore : undefined) ??
+    stuckMember(state) ??
+    byUrgency(state.holds).find(({ needsUser }) => needsUser) ??
+    (state.membershipChange?.reason === 'TakeoverConsent' ? state.membershipChange : undefined)
+  );
+};
+
+const ready = (state: State, stall: Cause | undefined): ConditionValue => {
+  const { phase, replicas, serving, isReconciled, notReadyCause } = state;
   if (phase === 'Paused') return { status: 'False', reason: 'Paused', message: 'replicas is 0' };
-  return { ...notReadyCause, status: 'False' };
+  if (!isReconciled) return { ...notReadyCause, status: 'False' };
+  return stall === undefined
+    ? { status: 'True', reason: 'QuorumHealthy', message: `${serving} of ${replicas} members are serving` }
+    : { ...stall, status: 'False' };
 };
 
-const synced = ({ s, decision: { about, step }, error }: State): ConditionValue => {
-  if (error !== undefined) return { ...error, status: 'False' };
-  // Report this only if no member responds, because a single timeout is not significant.
-  const isCutOff =
-    s.clusterID !== undefined &&
-    about === 'MemberList' &&
-    s.occupied.length > 0 &&
-    s.occupied.every(({ pod }) => pod?.etcd.known !== true);
-  return isCutOff
-    ? { status: 'False', reason: 'ClusterUnreachable', message: step.do === 'Wait' ? step.message : '' }
-    : { status: 'True', reason: 'Settled', message: 'this cluster is managed by the operator' };
+const synced = ({ s, holds }: State): ConditionValue => {
+  // Report a missing member list only if no member responds, because a single timeout is not significant.
+  const isCutOff = s.occupied.length > 0 && s.occupied.every(({ pod }) => pod?.etcd.known !== true);
+  const hold =
+    holds.find(({ isRefusal }) => isRefusal) ??
+    holds.find(({ reason, rank }) => isCutOff && reason === 'ClusterUnreachable' && rank === 'symptom');
+  return hold === undefined
+    ? { status: 'True', reason: 'Settled', message: 'this cluster is managed by the operator' }
+    : { ...hold, status: 'False' };
 };
 
 type AlwaysPresent = ProjectedConditionType | 'Ready' | 'Synced';
 
 export const quorumConditions = (input: StatusInput): Readonly<Record<AlwaysPresent, ConditionValue>> => {
   const state = { ...input, ...evaluateProgress(input) };
+  const stall = findStall(state);
   return {
     Available: available(state),
     Progressing: progressing(state),
     Degraded: degraded(state),
-    Stalled: stalled(state),
-    Ready: ready(state),
+    // Other conditions may still report something for the user to do, such as a certificate that was not renewed.
+    Stalled:
+      stall === undefined
+        ? { status: 'False', reason: 'Settled', message: 'the operator is not waiting for a decision' }
+        : { ...stall, status: 'True' },
+    Ready: ready(state, stall),
     Synced: synced(state),
   };
 };

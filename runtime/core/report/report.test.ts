@@ -8,12 +8,14 @@ import { applyCluster, observe, reconcile, run, turn } from '../../../test/scena
 import { emptySimulation, type Simulation } from '../../../test/scenarios/simulation.ts';
 import { unknown } from '../cluster/fact.ts';
 import type { Observed } from '../cluster/observed.ts';
+import type { Refused } from '../evaluate.ts';
+import { withOutcome } from '../evaluate.ts';
 import { endOperation } from '../members/end-operation.ts';
-import { plan } from '../plan.ts';
+import type { Decision } from '../plan.ts';
+import { plan, planAgain } from '../plan.ts';
 import { eventForStep } from '../step-traits.ts';
 import { memberReport } from './member-report.ts';
 import { quorumStatus } from './report.ts';
-import type { Cause } from './status-input.ts';
 
 const reportOf = (notation: string): ReturnType<typeof memberReport> => {
   const { clusterState } = plan(parseObserved(notation));
@@ -197,8 +199,14 @@ const threeMembers = (also: Readonly<Record<number, string>> = {}): string =>
     ),
   ].join('\n');
 
-const statusFor = (observed: Observed, error?: Cause): EtcdQuorumStatus => {
-  const written = quorumStatus(plan(observed), error);
+/** The decision after the planned step has been refused. */
+const refused = (observed: Observed, refusal: Refused): Decision => {
+  const decision = plan(observed);
+  return planAgain(decision, withOutcome(decision, { do: decision.step.do, refusal }));
+};
+
+const statusFor = (observed: Observed, error?: Refused): EtcdQuorumStatus => {
+  const written = quorumStatus(error === undefined ? plan(observed) : refused(observed, error));
   assert.ok(written !== undefined);
   return written.status;
 };
@@ -529,11 +537,10 @@ it('gives the Event of an abandoned change its own reason', () => {
 });
 
 it('a message with control characters is written without them, and only once', () => {
-  const observed = parseObserved(threeMembers());
-  const cause: Cause = { reason: 'WriteRefused', message: 'a\u001b\u0007b\u009bc\u202ed' };
-  const { status } = quorumStatus(plan(observed), cause) ?? assert.fail();
+  const observed = { ...parseObserved(threeMembers()), budget: undefined };
+  const decision = refused(observed, { reason: 'WriteRefused', message: 'a\u001b\u0007b\u009bc\u202ed' });
+  const { status } = quorumStatus(decision) ?? assert.fail();
   assert.ok(status.conditions?.some(({ message }) => message?.includes('a b c d')));
-  const decision = plan(observed);
   const quorum = { ...(decision.clusterState.quorum ?? assert.fail()), status };
-  assert.equal(quorumStatus({ ...decision, clusterState: { ...decision.clusterState, quorum } }, cause), undefined);
+  assert.equal(quorumStatus({ ...decision, clusterState: { ...decision.clusterState, quorum } }), undefined);
 });

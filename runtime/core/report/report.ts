@@ -16,9 +16,10 @@ import { buildConditions, type ConditionValue, truncateMessage } from '../cluste
 import type { ObservedQuorum } from '../cluster/observed.ts';
 import { type ClusterState, isLeader } from '../cluster/state.ts';
 import type { Decision } from '../plan.ts';
+import { rolloutRecords } from '../rollout/record.ts';
+import { isPreparedFor, runningVersions } from '../rollout/restarts.ts';
 import { currentRecord } from '../takeover/record.ts';
 import { statefulSetMembers } from '../takeover/state/old-pods.ts';
-import { isPreparedFor, runningVersions } from '../updates/rollout.ts';
 import { smallestUnexpandedSize } from '../updates/volume-expansion.ts';
 import { certificateStatus, certificatesCondition } from './certificate-report.ts';
 import { externalAccessStatus } from './external-access.ts';
@@ -26,9 +27,8 @@ import { buildLossStatus } from './loss.ts';
 import { placementCondition } from './placement.ts';
 import { quorumConditions } from './quorum-conditions.ts';
 import { securityCondition } from './security.ts';
-import { settingsRecords } from './served-settings.ts';
 import { pickDetails, pickEssentials, pickStepFields, type ReportedFields } from './status-fields.ts';
-import { buildStatusInput, type Cause, type StatusInput } from './status-input.ts';
+import { buildStatusInput } from './status-input.ts';
 
 /**
  * The lower minor version that every member's data has been prepared for. It is kept while a Pod is being recreated,
@@ -52,9 +52,10 @@ const listMemberNames = (s: ClusterState, learners: boolean): string[] | undefin
       )
     : undefined;
 
-const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStatus => {
-  const { s, decision, phase, replicas, serving } = input;
-  const { step, rule, about, sketch } = decision;
+const buildStatus = (decision: Decision, quorum: ObservedQuorum): EtcdQuorumStatus => {
+  const input = buildStatusInput(decision, quorum);
+  const { s, holds, phase, replicas, serving } = input;
+  const { step, rule, sketch } = decision;
   const { status: before, generation } = quorum;
   const leader =
     s.occupied.find((slot) => isLeader(s, slot))?.member.name ??
@@ -67,9 +68,8 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
       PlacementHealthy: placementCondition(input),
     }),
   };
-  // A planned restart may interrupt quorum, but is not recorded as a quorum loss.
-  const lossTopic = about === 'QuorumLost' && phase !== 'QuorumLost' ? undefined : about;
-  const { loss, survivors, snapshots, archive, furthest } = buildLossStatus(s, lossTopic);
+
+  const { loss, survivors, snapshots, archive, furthest } = buildLossStatus(s, { isLost: phase === 'QuorumLost' });
   const missing = missingMembers(s);
   const reported: ReportedFields = {
     clusterID: s.clusterID,
@@ -84,10 +84,10 @@ const buildStatus = (input: StatusInput, quorum: ObservedQuorum): EtcdQuorumStat
     voters: listMemberNames(s, false) ?? before.voters,
     learners: listMemberNames(s, true) ?? before.learners,
     missingMembers: missing.length === 0 ? undefined : [...missing],
-    pendingTLS: undefined,
-    previousVolumes: previousVolumeNames(s, step),
+
+    previousVolumes: previousVolumeNames(s, [step, ...holds]),
     takingOver: currentRecord(s),
-    ...settingsRecords(s),
+    ...rolloutRecords(s),
     loss,
     survivors,
     snapshots,
@@ -144,12 +144,11 @@ const urgentFields = (status: EtcdQuorumStatus, isBootstrapping: boolean): unkno
  */
 export const quorumStatus = (
   decision: Decision,
-  error?: Cause,
 ): { readonly status: EtcdQuorumStatus; readonly urgent: boolean } | undefined => {
   const { quorum } = decision.clusterState;
   if (quorum === undefined || quorum.deleting) return undefined;
   const before = quorum.status;
-  const status = plainStatus(buildStatus(buildStatusInput(decision, quorum, error), quorum));
+  const status = plainStatus(buildStatus(decision, quorum));
   if (!equalJson(essentialFields(status), essentialFields(before))) {
     const isBootstrapping = status.phase === 'Bootstrapping' && before.phase === 'Bootstrapping';
     return { status, urgent: !equalJson(urgentFields(status, isBootstrapping), urgentFields(before, isBootstrapping)) };

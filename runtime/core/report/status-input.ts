@@ -1,13 +1,17 @@
-/** The common input for all parts of a cluster's status: the planner's decision, the member states and the phase. */
+/** The common input for all parts of a cluster's status: the planner's holds, the member states and the phase. */
 
 import type { ConditionDetails } from '../../../api/conditions.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import type { ActiveHold } from '../cluster/hold.ts';
+import { holdsBackWork } from '../cluster/hold.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
+import { isReplacingData } from '../cluster/seeding-view.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
+import type { Step } from '../cluster/steps.ts';
 import { activeSurge, findStandIn } from '../cluster/surge.ts';
-import { findSearchProblem } from '../lineage/compare-volumes.ts';
+import { findSearchProblem, isCheckingVolumes } from '../lineage/compare-volumes.ts';
 import type { Decision } from '../plan.ts';
 import { countServing, oldMemberProblem } from '../takeover/report.ts';
 import { isPaused } from '../takeover/state/old-members.ts';
@@ -23,9 +27,7 @@ type MemberProblem = { readonly name: string; readonly report: MemberReport };
 
 export type StatusInput = {
   readonly s: ClusterState;
-  readonly decision: Decision;
-  /** Why the API server or etcd rejected the step. */
-  readonly error: Cause | undefined;
+  readonly holds: readonly ActiveHold[];
   readonly phase: Phase;
   readonly replicas: number;
   readonly serving: number;
@@ -54,61 +56,96 @@ const isJoiningOrLeaving = (s: ClusterState, slot: Slot): boolean => {
   return isTarget || isNewVoter(s, slot);
 };
 
-const determinePhase = ({ s, decision, replicas, serving, problems }: Omit<StatusInput, 'phase'>): Phase => {
-  const { step, about } = decision;
-  const { operation, bootstrap, phase } = s.quorum?.status ?? {};
+/** The hold that only the user can end, as opposed to one that the operator keeps working on. */
+export const findQuestion = ({ holds }: Pick<StatusInput, 'holds'>): ActiveHold | undefined =>
+  byUrgency(holds).find((hold) => hold.do === 'AskHuman');
+
+/** An outage comes first, and a refused step last, because a rule's own hold says what the refusal leads to. */
+export const byUrgency = (holds: readonly ActiveHold[]): readonly ActiveHold[] => {
+  const rank = ({ isOutage, isRefusal }: ActiveHold): number => (isRefusal ? 2 : isOutage ? 0 : 1);
+  return holds.toSorted((a, b) => rank(a) - rank(b));
+};
+
+type PhaseInput = Omit<StatusInput, 'phase'>;
+
+const phaseBeforeBootstrap = (input: PhaseInput): Phase => {
+  const { operation, bootstrap } = input.s.quorum?.status ?? {};
+  if (findQuestion(input) !== undefined) return 'Failed';
+  if ((bootstrap ?? operation) !== undefined) return 'Bootstrapping';
+  return input.replicas === 0 ? 'Paused' : 'Pending';
+};
+
+const phaseOnRecreatedVolumes = ({ s, holds }: PhaseInput): Phase => {
+  if (s.quorum?.status.restoring !== undefined) return 'Restoring';
+  const reason = (holds.find(({ rank }) => rank === 'cause') ?? findSearchProblem(s))?.reason;
+  return reason === undefined || reason === 'Returning' ? 'Resuming' : 'Degraded';
+};
+
+const phaseWithoutQuorum = ({ s, holds }: PhaseInput, problemMembers: ReadonlySet<string>): Phase | undefined => {
+  const { operation, phase } = s.quorum?.status ?? {};
+  if (operation?.kind === 'RecoverQuorum') return 'QuorumLost';
+  const outage = holds.find(({ isOutage }) => isOutage);
+  if (outage !== undefined) return (outage.needsUser ? undefined : plannedOutage(s, problemMembers)) ?? 'QuorumLost';
+  // A step that writes the status has ended the plan before the rules that would have seen the end of the outage.
+  const isUnexamined = !holds.some(({ holdsBack }) => holdsBackWork(holdsBack, 'Recovery'));
+  return phase === 'QuorumLost' && !s.observed.membership.known && isUnexamined ? phase : undefined;
+};
+
+const phaseWithQuorum = (input: PhaseInput, problemMembers: ReadonlySet<string>): Phase => {
+  const { s, serving, replicas } = input;
+  if (findQuestion(input) !== undefined && serving === 0) return 'Failed';
+  // The restore is blocked, for example by a lost node, an image pull or a damaged snapshot.
+  if (findRestoreBlocker(input) !== undefined) return 'Degraded';
+  // The cluster has bootstrapped, but some members have not served yet.
+  if (s.quorum?.status.phase === 'Bootstrapping' && serving < Math.min(replicas, s.occupied.length))
+    return 'Bootstrapping';
+  if (oldMemberProblem(s) !== undefined) return 'Degraded';
+  const down = s.occupied.filter((slot) => !slot.serving && !isJoiningOrLeaving(s, slot));
+  return phaseInService(s, down, problemMembers);
+};
+
+/** What keeps a restore in place that has stopped the members from going on. */
+export const findRestoreBlocker = ({ holds }: Pick<StatusInput, 'holds'>): ActiveHold | undefined =>
+  holds.find(({ holdsBack, reason }) => holdsBack === 'RestoreInPlace' && reason !== 'Restoring');
+
+const determinePhase = (input: PhaseInput): Phase => {
+  const { s, holds, problems } = input;
   // The controller has created nothing for this cluster yet, although another operator may be serving its data.
-  if ('reason' in step && hasTrait(step.reason, 'dataElsewhere')) return 'Pending';
-  // These steps write the status before the cluster ID or the reattached volumes have been observed.
-  if (step.do === 'BeginReturn' || step.do === 'TakeBack') return 'Resuming';
-  if (s.clusterID === undefined) {
-    if (step.do === 'AskHuman') return 'Failed';
-    if (bootstrap !== undefined || (about === 'RestoreAtStart' && operation !== undefined)) return 'Bootstrapping';
-    return replicas === 0 ? 'Paused' : 'Pending';
-  }
+  if (holds.some(({ reason }) => hasTrait(reason, 'dataElsewhere'))) return 'Pending';
+  if (s.clusterID === undefined) return phaseBeforeBootstrap(input);
   if (isPaused(s)) return 'Paused';
   // A deleted cluster is resuming from its retained volumes.
   if (s.quorum?.status.returning !== undefined) return 'Resuming';
-  if (about === 'RecreatedVolumes' && step.do !== 'AskHuman' && problems.length === 0) {
-    if (s.quorum?.status.restoring !== undefined) return 'Restoring';
-    const reason = step.do === 'Wait' ? step.reason : findSearchProblem(s)?.reason;
-    return reason === undefined || reason === 'Returning' ? 'Resuming' : 'Degraded';
-  }
+  if (
+    isCheckingVolumes(s) &&
+    findQuestion(input) === undefined &&
+    problems.length === 0 &&
+    !isReplacingData(s.quorum?.status)
+  )
+    return phaseOnRecreatedVolumes(input);
   const problemMembers = new Set(problems.map(({ name }) => name));
-  const outage = about === 'QuorumLost' && step.do !== 'AskHuman' ? plannedOutage(s, problemMembers) : undefined;
-  if (outage !== undefined) return outage;
-  // This status is written together with the new cluster ID, after which only the other members have to be added.
-  if (step.do === 'CompleteRecovery' && operation === undefined) return 'Restoring';
-  if (about === 'QuorumLost' || about === 'Recovery' || (about === 'DataLost' && step.do !== 'Wait'))
-    return 'QuorumLost';
-  if (step.do === 'AskHuman' && serving === 0) return 'Failed';
-  // The restore is blocked, for example by a lost node, an image pull or a damaged snapshot.
-  if (operation?.kind === 'RestoreInPlace' && step.do === 'Wait' && step.reason !== 'Restoring') return 'Degraded';
-  // The cluster has bootstrapped, but some members have not served yet.
-  if (phase === 'Bootstrapping' && serving < replicas && serving < s.occupied.length) return 'Bootstrapping';
-  if (oldMemberProblem(s) !== undefined) return 'Degraded';
-  return phaseInService(
-    s,
-    s.occupied.filter((slot) => !slot.serving && !isJoiningOrLeaving(s, slot)),
-    problemMembers,
-  );
+  return phaseWithoutQuorum(input, problemMembers) ?? phaseWithQuorum(input, problemMembers);
+};
+
+/** These steps write the status before the cluster ID or the volumes that they bring about have been observed. */
+const PHASE_AFTER_STEP: Partial<Record<Step['do'], Phase>> = {
+  BeginReturn: 'Resuming',
+  TakeBack: 'Resuming',
+  CompleteRecovery: 'Restoring',
 };
 
 /** A member that is only slow must not provide the reason while another one is down. */
 const urgency = ({ report }: MemberProblem): number => Number(!['MemberSlow', 'MemoryLow'].includes(report.reason));
 
 export const buildStatusInput = (
-  decision: Decision,
+  { clusterState: s, holds, step, isRetry }: Decision,
   { spec, status }: ObservedQuorum,
-  error: Cause | undefined,
 ): StatusInput => {
-  const { clusterState: s } = decision;
   const { membership } = s.observed;
   const reports = s.slots.map((slot) => ({ name: slot.member.name, report: memberReport(s, slot) }));
   const input: Omit<StatusInput, 'phase'> = {
     s,
-    decision,
-    error,
+    holds,
     replicas: spec.replicas,
     serving: countServing(s),
     voters: membership.known
@@ -117,7 +154,7 @@ export const buildStatusInput = (
     problems: reports.filter(({ report }) => report.isProblem).toSorted((a, b) => urgency(b) - urgency(a)),
     unscheduled: reports.filter(({ report }) => !report.isProblem && report.reason === 'Unschedulable'),
   };
-  return { ...input, phase: determinePhase(input) };
+  return { ...input, phase: (isRetry ? undefined : PHASE_AFTER_STEP[step.do]) ?? determinePhase(input) };
 };
 
 /** Summarizes the problems of these members in one condition. The first one provides the reason. */

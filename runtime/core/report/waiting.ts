@@ -4,13 +4,18 @@ import { hasTrait } from '../../../api/reason-traits.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
+import type { ActiveHold } from '../cluster/hold.ts';
+import { holdsBackWork } from '../cluster/hold.ts';
 import { isBeingDefragmented } from '../cluster/maintenance.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
+import { isSuspended } from '../cluster/state.ts';
 import { activeSurge, mayRemoveFirst, withoutStandIn } from '../cluster/surge.ts';
+import { SUSPENDED } from '../cluster/suspension.ts';
 import { expiredInUse } from '../cluster/trust.ts';
-import { findSearchProblem } from '../lineage/compare-volumes.ts';
-import { isOutdated } from '../pods/outdated.ts';
-import { recoveryAdvice } from '../quorum-loss/recovery-options.ts';
+import { findSearchProblem, isCheckingVolumes } from '../lineage/compare-volumes.ts';
+import { hasOutdatedTrust } from '../rollout/restarts.ts';
+import { isOutdated } from '../rollout/state/revision.ts';
+import { isHalted } from '../rollout/state/rollout.ts';
 import { waitForFirstSnapshot } from '../takeover/first-snapshot.ts';
 import { oldMemberProblem } from '../takeover/report.ts';
 import {
@@ -20,12 +25,19 @@ import {
   isTakeoverRolledBack,
   oldMemberStatuses,
 } from '../takeover/state/old-members.ts';
-import { hasOutdatedTrust } from '../updates/rollout.ts';
 import { volumesToReplace } from '../updates/volume-replacement.ts';
 import { failedChange } from './failed-settings.ts';
 import { waitsAfterDrain } from './planned.ts';
 import { authNotEnforced } from './security.ts';
-import { type Cause, type Phase, type StatusInput, summarizeProblems } from './status-input.ts';
+import {
+  byUrgency,
+  type Cause,
+  findQuestion,
+  findRestoreBlocker,
+  type Phase,
+  type StatusInput,
+  summarizeProblems,
+} from './status-input.ts';
 
 const SLOW_JOIN_MS = 30_000;
 
@@ -33,23 +45,24 @@ const SLOW_JOIN_MS = 30_000;
 const SERVING_PHASES = new Set<Phase>(['Running', 'Updating', 'Moving', 'Growing', 'Shrinking', 'Restoring']);
 
 /** What a joining member is waiting for. Most members join within seconds, so a slow join justifies a status write. */
-const describeSlowJoin = ({ s, decision: { step } }: StatusInput): string => {
+const describeSlowJoin = ({ s, holds }: StatusInput): string => {
   const since = s.quorum?.status.operation?.since;
   const isSlow = since !== undefined && s.observed.now - Date.parse(since) > SLOW_JOIN_MS;
-  return isSlow && step.do === 'Wait' ? `; now: ${step.message}` : '';
+  const hold = holds.find(({ holdsBack }) => holdsBackWork(holdsBack, 'Rollout'));
+  return isSlow && hold !== undefined ? `; now: ${hold.message}` : '';
 };
 
 /**
  * The progress of a takeover. Undefined if there is none, or if the user has chosen to keep the old members for now.
  */
 const takeoverProgress = (input: StatusInput): Cause | undefined => {
-  const { s, replicas } = input;
-  const { step } = input.decision;
+  const { s, replicas, holds } = input;
   if (!hasOldMembers(s)) return undefined;
   const problem = oldMemberProblem(s);
   if (problem !== undefined) return problem;
   // The user may have to start an old member.
-  if (step.do === 'Wait' && (step.reason === 'TakingOver' || step.reason === 'Removing')) return step;
+  const hold = holds.find(({ reason }) => reason === 'TakingOver' || reason === 'Removing');
+  if (hold !== undefined) return hold;
   const { takingOver: { oldMembers = [], size = 0, clusterID = '' } = {} } = s.quorum?.status ?? {};
   const reason = 'TakingOver';
   if (isAdopted(s)) {
@@ -127,15 +140,11 @@ const membershipChangeProgress = (input: StatusInput): Cause | undefined => {
   return undefined;
 };
 
-/** The message stays constant during the restore, unless a step is blocked by something else. */
-const restoreProgress = ({ s, decision: { step } }: StatusInput): Cause | undefined => {
+/** The message stays constant during the restore. */
+const restoreProgress = ({ s }: StatusInput): Cause | undefined => {
   const { operation, restoring } = s.quorum?.status ?? {};
-  if (operation?.kind !== 'RestoreInPlace') return undefined;
-  if (step.do === 'Wait' && step.reason !== 'Restoring') return step;
-  return {
-    reason: 'Restoring',
-    message: `EtcdRestore ${restoring?.restore ?? '?'} is replacing this cluster's data with a snapshot; delete it to return to the previous data`,
-  };
+  const message = `EtcdRestore ${restoring?.restore ?? '?'} is replacing this cluster's data with a snapshot; delete it to return to the previous data`;
+  return operation?.kind === 'RestoreInPlace' ? { reason: 'Restoring', message } : undefined;
 };
 
 /** Whether mutual TLS was toggled after the Pod was created, which does not change the Pod template. */
@@ -196,65 +205,76 @@ const hasNoAlarm = (s: ClusterState): boolean =>
 const accessProblem = (s: ClusterState): Cause | undefined =>
   expiredInUse(s.observed.certificates, s.observed.now) ?? handshakeFailure(s) ?? authNotEnforced(s);
 
-/**
- * Why the cluster does not match the spec. Causes are checked in order of importance, and only the first is reported.
- */
-const findNotReadyCause = (input: StatusInput, isReconciled: boolean, membershipChange: Cause | undefined): Cause => {
-  const { s, decision, error, phase, replicas, serving, problems, unscheduled } = input;
-  const { step, about } = decision;
-  const [problem] = problems;
-  if (step.do === 'AskHuman') return step;
-  if (error !== undefined) return error;
-  const restore = restoreProgress(input);
-  if (restore !== undefined) return restore;
-  const wait = step.do === 'Wait' ? step : undefined;
-  if (wait !== undefined && hasTrait(wait.reason, 'dataElsewhere')) return wait;
+/** An outage that is part of a planned restart is nothing to report. */
+const holdOfRank =
+  (rank: ActiveHold['rank']) =>
+  ({ holds, phase }: StatusInput): Cause | undefined =>
+    byUrgency(holds).find((hold) => hold.rank === rank && (hold.isOutage !== true || phase === 'QuorumLost'));
+
+const memberProblems = ({ phase, problems, unscheduled }: StatusInput): Cause | undefined => {
+  const reason = problems[0]?.report.reason;
+  if (reason !== undefined && !(phase === 'QuorumLost' && hasTrait(reason, 'memberUnreachable')))
+    return summarizeProblems(problems, reason);
+  return unscheduled.length > 0 && phase !== 'Degraded' && phase !== 'QuorumLost'
+    ? summarizeProblems(unscheduled, 'Unschedulable')
+    : undefined;
+};
+
+const waitAfterDrain = ({ s }: StatusInput): Cause | undefined => {
+  const name = s.occupied.find((slot) => waitsAfterDrain(s, slot))?.member.name;
+  const message = `${name} is waiting for a node after a drain; if its volume is on the drained node, it will start when you uncordon that node`;
+  return name === undefined ? undefined : { reason: 'Unschedulable', message, details: { members: [name] } };
+};
+
+/** The messages omit the number of started members, because every change would cost a status write. */
+const phaseProgress = (input: StatusInput): Cause | undefined => {
+  const members = input.replicas === 1 ? 'the member is' : `${input.replicas} members are`;
+  switch (input.phase) {
+    case 'Updating':
+      return rolloutProgress(input.s);
+    case 'Moving':
+      return waitAfterDrain(input);
+    case 'Resuming': {
+      const data = `${input.replicas === 1 ? 'its' : 'their'} existing data`;
+      return { reason: 'Starting', message: `${members} restarting with ${data}` };
+    }
+    case 'Pending':
+    case 'Bootstrapping':
+      return { reason: 'Bootstrapping', message: `${members} starting for the first time` };
+    default:
+      return undefined;
+  }
+};
+
+/** A member list that is briefly unavailable, because of an election or a slow call, says less than the member count. */
+const anyHold = ({ s, holds, serving }: StatusInput): Cause | undefined =>
+  byUrgency(holds).find(({ rank }) => rank !== 'symptom' || s.observed.membership.known || serving === 0);
+
+/** Why the cluster may not match the spec, in order of importance. Only the first cause that applies is reported. */
+const NOT_READY_CAUSES: readonly ((input: StatusInput) => Cause | undefined)[] = [
+  findQuestion,
+  ({ holds }) => holds.find(({ isRefusal }) => isRefusal),
+  findRestoreBlocker,
+  restoreProgress,
+  holdOfRank('cause'),
   // The steps of a repeated search keep reporting the last result, so that conditions and alerts do not flap.
-  const comparison = about === 'RecreatedVolumes' ? (wait ?? findSearchProblem(s)) : undefined;
-  if (comparison !== undefined) return comparison;
-  // If a survivor or snapshot is available, the user can recover from it, which matters more than any other problem.
-  const canRecover = about === 'Recovery' || recoveryAdvice(s) !== undefined;
-  if (wait !== undefined && phase === 'QuorumLost' && canRecover) return wait;
-  if (wait?.reason === 'DefragWaiting' && activeAlarms(s).length > 0) return wait;
-  if (wait !== undefined && about === 'Certificates' && !isReconciled) return wait;
-  if (wait?.reason === 'NodeLost' && about === 'RestoreAtStart') return wait;
-  const failed = phase === 'QuorumLost' ? undefined : failedChange(s);
-  if (failed !== undefined) return failed;
-  if (problem !== undefined && !(phase === 'QuorumLost' && hasTrait(problem.report.reason, 'memberUnreachable'))) {
-    return summarizeProblems(problems, problem.report.reason);
+  ({ s }) => (isCheckingVolumes(s) ? findSearchProblem(s) : undefined),
+  ({ s, phase }) => (phase === 'QuorumLost' ? undefined : failedChange(s)),
+  memberProblems,
+  ({ s, phase }) => (isSuspended(s) && SERVING_PHASES.has(phase) ? (accessProblem(s) ?? SUSPENDED) : undefined),
+  (input) => (input.phase === 'QuorumLost' ? undefined : holdOfRank('progress')(input)),
+  phaseProgress,
+  (input) => (input.phase === 'QuorumLost' ? undefined : membershipChangeProgress(input)),
+  ({ s, serving, replicas }) => (serving === replicas ? accessProblem(s) : undefined),
+  anyHold,
+];
+
+const findNotReadyCause = (input: StatusInput): Cause => {
+  for (const find of NOT_READY_CAUSES) {
+    const cause = find(input);
+    if (cause !== undefined) return cause;
   }
-  if (unscheduled.length > 0 && phase !== 'Degraded' && phase !== 'QuorumLost')
-    return summarizeProblems(unscheduled, 'Unschedulable');
-  if (wait?.reason === 'ClusterSuspended' && phase !== 'Degraded') return accessProblem(s) ?? wait;
-  if (wait?.reason === 'Downgrading' || wait?.reason === 'ReadFailed') return wait;
-  if (phase === 'Updating') return rolloutProgress(s);
-  const drained = s.occupied.find((slot) => waitsAfterDrain(s, slot));
-  if (drained !== undefined && phase === 'Moving') {
-    const message = `${drained.member.name} is waiting for a node after a drain; if its volume is on the drained node, it will start when you uncordon that node`;
-    return { reason: 'Unschedulable', message, details: { members: [drained.member.name] } };
-  }
-  if (phase === 'Resuming')
-    return {
-      reason: 'Starting',
-      message:
-        replicas === 1
-          ? 'the member is restarting with its existing data'
-          : `${replicas} members are restarting with their existing data`,
-    };
-  if (wait !== undefined && about === 'RestoreAtStart') return wait;
-  if (phase === 'Pending' || phase === 'Bootstrapping') {
-    // The message omits the number of started members, because every change would cost a status write.
-    return {
-      reason: 'Bootstrapping',
-      message: `${replicas === 1 ? 'the member is' : `${replicas} members are`} starting for the first time`,
-    };
-  }
-  if (membershipChange !== undefined && phase !== 'QuorumLost') return membershipChange;
-  const gap = wait === undefined && serving === replicas ? accessProblem(s) : undefined;
-  if (gap !== undefined) return gap;
-  // The member list is briefly unavailable because of an election or a slow call, so the member count is more useful.
-  if (wait !== undefined && (about !== 'MemberList' || serving === 0)) return wait;
-  return { reason: 'Starting', message: `${serving} of ${replicas} members are serving` };
+  return { reason: 'Starting', message: `${input.serving} of ${input.replicas} members are serving` };
 };
 
 export type Progress = {
@@ -267,20 +287,19 @@ export type Progress = {
 };
 
 export const evaluateProgress = (input: StatusInput): Progress => {
-  const { s, phase, serving, replicas } = input;
-  const outdated = countOutdated(s);
+  const { s, phase, serving, replicas, holds } = input;
   const isReconciled =
     SERVING_PHASES.has(phase) &&
     (s.occupied.length === replicas || isAdopted(s)) &&
     serving === replicas &&
     s.quorum?.status.operation === undefined &&
-    outdated === 0 &&
-    s.change?.failure === undefined &&
+    countOutdated(s) === 0 &&
+    !isHalted(s.rollout) &&
+    !holds.some(({ isUnapplied }) => isUnapplied) &&
     moveProgress(input) === undefined &&
     volumesToReplace(s).length === 0 &&
     takeoverProgress(input) === undefined &&
     hasNoAlarm(s) &&
     accessProblem(s) === undefined;
-  const membershipChange = membershipChangeProgress(input);
-  return { isReconciled, membershipChange, notReadyCause: findNotReadyCause(input, isReconciled, membershipChange) };
+  return { isReconciled, membershipChange: membershipChangeProgress(input), notReadyCause: findNotReadyCause(input) };
 };

@@ -12,10 +12,13 @@ import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { wait } from '../cluster/hold.ts';
+import type { HoldReason } from '../cluster/hold-reasons.ts';
 import type { ObservedPod, RestoreSource } from '../cluster/observed.ts';
-import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import { type ClusterState, isLeader, type Listed, type Recorded, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
+import { isHold } from '../cluster/steps.ts';
 import { allPods, checkMemberSpecs, isRefused, isTerminal } from '../pods/member-predicates.ts';
 import { describePodLocations, FENCING_ADVICE, STUCK_AFTER_MS } from '../pods/terminating-pods.ts';
 import {
@@ -93,7 +96,7 @@ const chooseBump = (s: ClusterState, source: RestoreSource | undefined): bigint 
     (source?.is === 'known' ? source.earlierBumps : undefined) ?? 0n,
   );
 
-type Failure = { readonly reason: Reason; readonly why: string; readonly unwanted?: boolean };
+type Failure = { readonly reason: HoldReason; readonly why: string; readonly unwanted?: boolean };
 
 /** All Pods that could accept a write. Seed Pods on a lost node are excluded, because they have no clients. */
 const writablePods = (s: ClusterState): readonly ObservedPod[] =>
@@ -114,7 +117,7 @@ const abandon = (s: ClusterState, record: Restoring, { reason, why, unwanted = f
 
 const findFailure = (s: ClusterState, record: Restoring): Failure | undefined => {
   if (record.failed !== undefined)
-    return { reason: (record.failedReason ?? 'RestoreFailed') as Reason, why: record.failed };
+    return { reason: (record.failedReason ?? 'RestoreFailed') as HoldReason, why: record.failed };
   if (!isStillRequested(s.observed, record)) {
     return { reason: 'RestoreGivenUp', why: `EtcdRestore ${record.restore} was deleted`, unwanted: true };
   }
@@ -185,7 +188,7 @@ const startRestoredMember = (s: ClusterState, record: Restoring): Step => {
   if (running.length > 0) return { do: 'StopReplaced', why, pods: running.map(named) };
   if (old.length > 0)
     return wait('Restoring', `waiting for these Pods to terminate: ${describePodLocations(old)}`, RETRY_MS);
-  const rollBack = (message: string, reason: Reason = 'RestoreFailed'): Step =>
+  const rollBack = (message: string, reason: HoldReason = 'RestoreFailed'): Step =>
     abandon(s, record, { reason, why: message }) ?? wait('Restoring', message, RETRY_MS);
   const next = awaitStart(
     s,
@@ -224,6 +227,8 @@ const startRestoredMember = (s: ClusterState, record: Restoring): Step => {
 
 /** Runs before the certificate and password rules, so that a bad certificate cannot prevent a rollback. */
 export const restoreInPlace: Rule<Recorded> = {
+  holdsBack: ({ quorum }) => (quorum.status.operation?.kind === 'RestoreInPlace' ? 'RestoreInPlace' : ['Restore']),
+  traits: ({ reason }) => ({ needsUser: reason === 'RestoreBlocked' }),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { restoring, operation } = s.quorum.status;
@@ -326,8 +331,8 @@ const seedVolume = (s: ClusterState, record: Restoring): Step | undefined => {
     createSeedPod,
     retryOnAnotherNode(s, record),
   );
-  // Do not return a Wait, which would block all later rules while the cluster is still serving.
-  if ('do' in next) return next.do === 'Wait' || next.do === 'AskHuman' ? undefined : next;
+  // The cluster still serves, so only the EtcdRestore reports what it waits for.
+  if ('do' in next) return isHold(next) ? undefined : next;
   if (next.opened === undefined) {
     return abandon(s, record, { reason: 'RestoreFailed', why: 'the data was restored, but etcd did not open it' });
   }
@@ -349,6 +354,7 @@ const seedVolume = (s: ClusterState, record: Restoring): Step | undefined => {
  * is running.
  */
 export const prepareRestore: Rule<Listed> = {
+  work: 'Restore',
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { quorum, clusterID, observed } = s;
@@ -396,8 +402,8 @@ export const prepareRestore: Rule<Listed> = {
   },
 };
 
-/** Fails a verified restore instead of starting the cutover. Waiting would block the repair rules that follow. */
-export const refuseCutOver = (s: ClusterState, reason: Reason, why: string): Step => {
+/** Fails a verified restore instead of starting the cutover. The EtcdRestore then says why. */
+export const refuseCutOver = (s: ClusterState, reason: HoldReason, why: string): Step => {
   const restoring = s.quorum?.status.restoring;
   return (restoring === undefined ? undefined : abandon(s, restoring, { reason, why })) ?? wait(reason, why, RETRY_MS);
 };

@@ -3,13 +3,17 @@
  * starts, and the others join as learners and replicate from it. If every volume were seeded, a partially restored
  * member could vote with different data under the same cluster ID, which etcd would not detect.
  */
+
 import { fitsQuota } from '../../../api/default-quota.ts';
 import { incarnationName, seedPodNameFor } from '../../../api/names.ts';
+import { hasTrait } from '../../../api/reason-traits.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
 import { clearAttempt, isVolumeOutdated, recordIfBootstrapped } from '../bootstrap/rules.ts';
+import type { Hold, HoldTraits } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
-import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Slot, Unbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes, checkMemberSpecs } from '../pods/member-predicates.ts';
@@ -169,6 +173,9 @@ const startRestoredMember = (s: Unbootstrapped, restore: Restore, location: Stor
   const fill = { location, sha256: undefined, clusterToken: clusterToken(s, restore), bump };
   const next = awaitStart(s, restore, seedMessages(s, restore, location), lost, restartOnNodeLoss(s, restore), fill);
   if ('do' in next) return next;
+  // Once the cluster ID is recorded, the user could neither name other data nor have the password reset.
+  if (s.observed.auth?.accepted === 'none')
+    return wait('Restoring', `the restore completes once the operator can log in to ${slot.member.name}`);
   if (!isAboveSeenRevisions(revision, { answered: next.revision, bump })) {
     return {
       do: 'AskHuman',
@@ -179,9 +186,15 @@ const startRestoredMember = (s: Unbootstrapped, restore: Restore, location: Stor
   return { do: 'CompleteRestore', clusterID: next.clusterId, revision: next.revision };
 };
 
+/** A new cluster has no member yet that could report a problem of its restore. */
+export const initialRestoreTraits = ({ reason }: Hold): HoldTraits => ({
+  rank: reason === 'NodeLost' ? 'cause' : 'progress',
+  isFault: !hasTrait(reason, 'normalBeforeRestore'),
+});
+
 export const formFromSnapshot: Rule<Unbootstrapped> = {
+  traits: initialRestoreTraits,
   whileSuspended: 'skip',
-  about: 'RestoreAtStart',
   evaluate: (s) => {
     const { operation } = s.quorum.status;
     const isBegun = operation?.kind === 'Restore';

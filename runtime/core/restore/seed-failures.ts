@@ -1,8 +1,9 @@
 /** Classifies and describes what keeps a seed Pod from succeeding. */
+
 import type { ReasonWith } from '../../../api/reason-traits.ts';
-import type { Reason } from '../../../api/reasons.ts';
 import { plainText } from '../../../api/util/plain-text.ts';
 import { parseLastLine, parseReport, type Reader } from '../agent-report.ts';
+import type { SeedReason } from '../cluster/hold-reasons.ts';
 import type { ObservedSeed, SeedProblem } from '../cluster/observed.ts';
 
 type RestoreFailure = ReasonWith<'restoreFailure'>;
@@ -37,7 +38,7 @@ const REASONS_BY_CAUSE: ReadonlyMap<string | undefined, RestoreFailure> = new Ma
 );
 
 /** The reason for a store's error, or for the agent's rejection of a source. */
-export const sourceFailure = (cause: string): Reason => REASONS_BY_CAUSE.get(cause) ?? 'RestoreFailed';
+export const sourceFailure = (cause: string): SeedReason => REASONS_BY_CAUSE.get(cause) ?? 'RestoreFailed';
 
 const ETCDUTL_STEPS = ['unpack', 'restore'];
 /**

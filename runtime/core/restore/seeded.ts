@@ -2,11 +2,12 @@
 
 import { incarnationName } from '../../../api/names.ts';
 import { hasTrait } from '../../../api/reason-traits.ts';
-import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
+import { wait } from '../cluster/hold.ts';
+import type { HoldReason } from '../cluster/hold-reasons.ts';
 import type { ObservedPod, ObservedVolume } from '../cluster/observed.ts';
-import { named, RETRY_MS, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { MemoryFill, ObjectName, Step } from '../cluster/steps.ts';
 import { restartConfig } from '../pods/member-config.ts';
@@ -27,7 +28,7 @@ export type Seeded = { readonly slot: Slot; readonly incarnation: string };
 
 /** The messages to report while the volume is seeded and its member starts. */
 export type SeedMessages = {
-  readonly reason: Reason;
+  readonly reason: Extract<HoldReason, 'Restoring' | 'Recovering'>;
   readonly filling: string;
   readonly starting: string;
   /** What the user can do if seeding fails. */

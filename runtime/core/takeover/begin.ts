@@ -4,13 +4,13 @@
  */
 
 import type { EtcdMember } from '../../ports/etcd.ts';
-import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
-import { isListed, type Recorded } from '../cluster/state.ts';
+import { ALL_BUT_RUNNING, wait } from '../cluster/hold.ts';
+import { RETRY_MS, type Rule } from '../cluster/rule.ts';
+import type { Recorded } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
 import { reportOnly } from '../cluster/suspension.ts';
 import { findUnknownMembers, listedIncarnation } from '../cluster/unknown-members.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
-import { deleteLeftovers } from '../members/replacement.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
 import { checkTakeover } from './checks.ts';
 import {
@@ -54,10 +54,9 @@ const waitForMemberSpec = ({ quorum: { spec }, observed: { members } }: Recorded
 const afterRollback = (s: Recorded, clusterID: string): Step | undefined => {
   if (isTakeoverConfirmed(s) || !hasOldMembers(s) || s.occupied.length > 0 || s.quorum.status.operation !== undefined)
     return undefined;
-  // AskHuman ends planning, so clean up first, or the Pod of a removed learner would keep failing forever.
-  const cleanup = isListed(s) ? deleteLeftovers.evaluate(s) : undefined;
+
   const message = `the members of cluster ${clusterID} are running as they did before the takeover. To take them over after all, set spec.takeover.clusterID to "${clusterID}"`;
-  return cleanup ?? askForConsent(clusterID, message);
+  return askForConsent(clusterID, message);
 };
 
 /** Whether one of this operator's members has joined the cluster behind the Service. */
@@ -101,6 +100,9 @@ const refuseCopy = (s: Recorded): Step | undefined => {
 };
 
 export const takeOver: Rule<Recorded> = {
+  // After a rollback, the Pod of a removed learner still has to be deleted.
+  holdsBack: ({ quorum }) => (quorum.status.takingOver === undefined ? 'OtherMembers' : ALL_BUT_RUNNING),
+
   // With a cluster ID, it only writes a lost record again, without which the old members could not be observed.
   whileSuspended: (step, s) => (step.do === 'BeginTakeover' && s.clusterID !== undefined ? step : reportOnly(step)),
   evaluate: (s) => {

@@ -1,7 +1,9 @@
 /** Takes a snapshot of the old cluster of a takeover before the first new member joins. */
+
 import { addressURL, MAX_SNAPSHOT_NAME_LENGTH, PORTS, withNameSuffix } from '../../../api/names.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
-import { RETRY_MS, wait } from '../cluster/rule.ts';
+import { RETRY_MS } from '../cluster/rule.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { hasOldMembers, healthyOldMember, isAdopted, listedOldMembers } from './state/old-members.ts';

@@ -4,7 +4,8 @@
  * starts until the old members are gone.
  */
 
-import { RETRY_MS, wait } from '../cluster/rule.ts';
+import { wait } from '../cluster/hold.ts';
+import { RETRY_MS } from '../cluster/rule.ts';
 import { majority, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { selectorProblem } from './selector.ts';

@@ -1,9 +1,10 @@
 /** Removes the old members of a takeover once the new members are serving. */
 
 import type { EtcdMember } from '../../ports/etcd.ts';
+import { wait } from '../cluster/hold.ts';
 import { chooseLeader } from '../cluster/maintenance.ts';
 import type { ObservedForeign } from '../cluster/observed.ts';
-import { RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { endOperation } from '../members/end-operation.ts';
@@ -121,7 +122,7 @@ export const continueOldMemberRemoval = (
   if (pod?.leaving === true && drainRemainingMs > 0) {
     return wait('TakingOver', `waiting for clients to move off old member ${entry.name}`, drainRemainingMs);
   }
-  const successor = chooseLeader(s, s.occupied)?.memberID;
+  const successor = chooseLeader(s, { isForced: true })?.memberID;
   return entry.id === s.leaderID && successor !== undefined
     ? { do: 'MoveLeader', from: entry.id, to: successor, why: `old member ${entry.name} is being removed` }
     : { do: 'RemoveMember', target, memberID: entry.id };

@@ -2,8 +2,10 @@
  * Manages the StatefulSet of a takeover, which keeps the old Pods running. The controller routes clients to those Pods,
  * removes a member that has failed, and scales the StatefulSet down as its members leave.
  */
+
 import { ROLE_VOTER } from '../../../api/names.ts';
-import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { CHANGES, NOTHING, wait } from '../cluster/hold.ts';
+import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Recorded } from '../cluster/state.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { hasQuorumWithout } from '../pods/member-predicates.ts';
@@ -16,8 +18,8 @@ import { isDown, isOutOfMemory, oldStatefulSet, type StatefulSetMember, stateful
 
 /** The StatefulSet creates its Pods without this cluster's labels, so each new Pod is verified before it gets clients. */
 export const labelOldPods: Rule<Recorded> = {
+  holdsBack: NOTHING,
   whileSuspended: 'act',
-  deferOnFailure: () => true,
   evaluate: (s) => {
     if (oldStatefulSet(s) === undefined) return undefined;
     const members = statefulSetMembers(s);
@@ -67,8 +69,8 @@ export const removeFailedOldMember: Rule<Listed> = {
 
 /** The Pods of removed members crash-loop, and on emptied volumes they could bootstrap a second cluster. */
 export const scaleDownStatefulSet: Rule<Listed> = {
+  holdsBack: NOTHING,
   whileSuspended: 'skip',
-  deferOnFailure: () => true,
   evaluate: (s) => {
     const statefulSet = oldStatefulSet(s);
     if (statefulSet === undefined || !isRemovalRequested(s)) return undefined;
@@ -83,6 +85,7 @@ export const scaleDownStatefulSet: Rule<Listed> = {
 
 /** Polls, because no watch reports a Pod that the StatefulSet has recreated without this cluster's labels. */
 export const waitForAdoptedMembers: Rule<Listed> = {
+  holdsBack: CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     if (!isAdopted(s)) return undefined;

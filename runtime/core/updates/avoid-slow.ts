@@ -1,18 +1,16 @@
 /** Keeps leadership and new clients away from slow members. */
 
-import { staysDiverted } from '../cluster/maintenance.ts';
+import { chooseLeader, mayLeaveService, staysDiverted } from '../cluster/maintenance.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import { isReplacingData } from '../cluster/seeding-view.ts';
 import { isAvoided } from '../cluster/slow-members.ts';
-import { type ClusterState, isHealthyVoter, isLeader, type Listed, majority, type Slot } from '../cluster/state.ts';
-import { successor } from './drain.ts';
+import { type ClusterState, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import { isAboutToStop } from './stopping.ts';
 
 /** The slow members, as long as all others serve and have a quorum without them. */
 const dispensable = (s: ClusterState): readonly Slot[] => {
   const slow = s.occupied.filter((slot) => isAvoided(s, slot));
-  const others = s.occupied.filter((slot) => !slow.includes(slot));
-  return others.length >= majority(s.occupied.length) && others.every(({ serving }) => serving) ? slow : [];
+  return mayLeaveService(s, slow, { forLong: true }) ? slow : [];
 };
 
 /** Returns a member to the client Service once it is neither slow nor about to be defragmented or stopped. */
@@ -34,7 +32,7 @@ export const avoidSlowMembers: Rule<Listed> = {
   evaluate: (s) => {
     // A member with a hung disk may be one of these, and etcd elects another leader by itself.
     const leader = s.occupied.find((slot) => isLeader(s, slot) && isHealthyVoter(slot) && isAvoided(s, slot));
-    const next = leader === undefined ? undefined : successor(s);
+    const next = leader === undefined ? undefined : chooseLeader(s);
     if (leader?.memberID !== undefined && next?.memberID !== undefined) {
       const why = `${leader.member.name} is slow, so leadership moves to ${next.member.name}`;
       return { do: 'MoveLeader', from: leader.memberID, to: next.memberID, why };

@@ -1,4 +1,5 @@
 /** Ends a surge once no member is left to replace, or when there is no room for the extra member. */
+
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { truncateMessage } from '../cluster/conditions.ts';
 import type { Rule } from '../cluster/rule.ts';
@@ -7,9 +8,9 @@ import type { Step } from '../cluster/steps.ts';
 import { findStandIn, mayRemoveFirst, type Surge, withNoRoom, withoutStandIn } from '../cluster/surge.ts';
 import { canUseStandIn, isDown, isRedundant, roomFingerprint, SLOT_TIMEOUT_MS } from '../members/stand-in.ts';
 import { freeSlot, hasQuorumWithout, isVolumeHeldByPod } from '../pods/member-predicates.ts';
-import { isOutdated } from '../pods/outdated.ts';
+import { hasOutdatedTrust } from '../rollout/restarts.ts';
+import { isOutdated } from '../rollout/state/revision.ts';
 import { nextVolumeMove, recordedRebalance } from './moves.ts';
-import { hasOutdatedTrust } from './rollout.ts';
 
 /** How long a stand-in may wait for a node and volume if the member can also be replaced without it. */
 const FALLBACK_AFTER_MS = 60_000;

@@ -61,6 +61,8 @@ const annotationPatch = (s: Listed, slot: Slot): Readonly<Record<string, string 
 };
 
 export const annotateForAutoscalers: Rule<Listed> = {
+  work: 'Upkeep',
+  isOptional: true,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const pods = s.occupied.flatMap((slot) => {
@@ -71,6 +73,4 @@ export const annotateForAutoscalers: Rule<Listed> = {
     });
     return pods.length === 0 ? undefined : { do: 'WriteMetadata', pods, volumes: [] };
   },
-  // A webhook that rejects these annotations must not block rollouts.
-  deferOnFailure: () => true,
 };

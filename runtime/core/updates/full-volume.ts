@@ -7,10 +7,10 @@ import { volumesToGrow } from './volume-expansion.ts';
 
 /**
  * `growVolumes` only runs once every member is serving, which this member cannot do until its volume has been expanded.
- * This rule therefore precedes `waitForMembers`, but follows all repairs so that a StorageClass that rejects the
- * expansion does not block them.
+ * This rule therefore counts as upkeep.
  */
 export const growFullVolume: Rule<Listed> = {
+  work: 'Upkeep',
   whileSuspended: 'skip',
   evaluate: (s) =>
     s.occupied.some(

@@ -2,6 +2,7 @@
  * Keeps a database with `storage.growUpTo` from filling up. The controller records a larger size or quota in the
  * EtcdQuorum's status and the function renders the members with it, so that the usual expansion and rollout do the work.
  */
+
 import {
   databaseLimitOfVolume,
   ETCD_DEFAULT_QUOTA,
@@ -16,14 +17,16 @@ import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
 import { volumeBytes } from '../cluster/alarms.ts';
 import { uncompactedBytes } from '../cluster/compaction.ts';
+import { CHANGES, NOTHING, wait } from '../cluster/hold.ts';
 import { isBusy } from '../cluster/maintenance.ts';
 import type { ObservedMember } from '../cluster/observed.ts';
-import { named, RETRY_MS, type Rule, wait } from '../cluster/rule.ts';
+import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { Bootstrapped, Listed, Recorded, Unbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
-import { isOutdated } from '../pods/outdated.ts';
 import { defragmentForSpace, measureVoters } from '../repair/space.ts';
+import { initialRestoreTraits } from '../restore/rules.ts';
+import { isOutdated } from '../rollout/state/revision.ts';
 import { formatGrowth } from './growth-note.ts';
 
 const GIB = 2 ** 30;
@@ -67,6 +70,7 @@ const raiseQuota = (s: Recorded, member: ObservedMember, wanted: number, why: st
 const nextQuota = (limit: number, live: number): number => Math.min(MAX_GROWN_QUOTA, 2 * Math.max(limit, live));
 
 export const growStorage: Rule<Listed> = {
+  holdsBack: CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const [slot] = s.occupied;
@@ -89,7 +93,7 @@ export const growStorage: Rule<Listed> = {
     const bloated = voters.find(({ space }) => Number(space.size) >= limit * DEFRAGMENT_AT);
     return bloated === undefined || inUse >= limit * GROW_AT || isBusy(s.observed)
       ? undefined
-      : defragmentForSpace(s, bloated, voters, 'SpaceLow');
+      : defragmentForSpace(s, bloated, 'SpaceLow');
   },
 };
 
@@ -98,8 +102,11 @@ export const growStorage: Rule<Listed> = {
  * would start with the quota in the spec, which the data has outgrown.
  */
 export const rememberGrowth: Rule<Bootstrapped> = {
+  work: 'Upkeep',
+  // A member that started with a smaller quota than its data would block all writes.
+  holdsBack: (_, step) => (step.do === 'WriteMetadata' ? NOTHING : 'MissingRecords'),
+  traits: () => ({ isProgressing: true }),
   whileSuspended: 'skip',
-  deferOnFailure: ({ quorum }) => quorum.status.growth !== undefined,
   evaluate: (s) => {
     const { spec, status } = s.quorum;
     if (spec.growUpTo === undefined) return undefined;
@@ -137,8 +144,8 @@ export const rememberGrowth: Rule<Bootstrapped> = {
 
 /** Enlarges the first volume of a new cluster until its backup fits, and sets a quota that the restored data is below. */
 export const growForRestore: Rule<Unbootstrapped> = {
+  traits: initialRestoreTraits,
   whileSuspended: 'skip',
-  about: 'RestoreAtStart',
   evaluate: (s) => {
     const { operation } = s.quorum.status;
     const slot = s.slots.find(({ member }) => member.name === operation?.target);

@@ -1,8 +1,8 @@
 /** Transfers leadership to the member that the user chose with `kubectl etcd lead`. */
 
+import { canLead } from '../cluster/maintenance.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { isHealthyVoter, isLeader, type Listed } from '../cluster/state.ts';
-import { canLead } from './drain.ts';
 
 /** A leadership transfer is an election, so the request waits until every member can vote. */
 export const moveLeaderOnRequest: Rule<Listed> = {

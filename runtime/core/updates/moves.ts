@@ -1,4 +1,5 @@
 /** The moves that the spec opts in to: to other volumes, and to a better node. Neither is made without a stand-in. */
+
 import type { Rule } from '../cluster/rule.ts';
 import { isHealthyVoter, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -6,7 +7,7 @@ import { activeSurge } from '../cluster/surge.ts';
 import { volumeRecord } from '../cluster/volume-record.ts';
 import { canUseStandIn, leaderLast, type Move, moveMember, reportNoRoom } from '../members/stand-in.ts';
 import { memberToRebalance } from '../placement/rebalance.ts';
-import { isOutdated } from '../pods/outdated.ts';
+import { isOutdated } from '../rollout/state/revision.ts';
 import { volumeShortfall, volumesToReplace } from './volume-replacement.ts';
 
 /** How long after the last attempt a balanced cluster gets its attempts back. */
@@ -58,6 +59,7 @@ const beginRebalance = (s: Listed): Step | undefined => {
 };
 
 export const moveMembers: Rule<Listed> = {
+  work: 'Rollout',
   whileSuspended: 'skip',
   evaluate: (s) => {
     const shortfall = volumeShortfall(s);

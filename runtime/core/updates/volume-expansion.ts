@@ -1,7 +1,9 @@
 /** Expands member volumes and tracks each expansion until the volume has actually reached the new size. */
+
 import { compare } from '../../../api/util/quantity.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
-import { named, type Rule, wait } from '../cluster/rule.ts';
+import { wait } from '../cluster/hold.ts';
+import { named, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { needsNewVolume } from './volume-replacement.ts';
@@ -47,7 +49,6 @@ export const smallestUnexpandedSize = (s: ClusterState): string | undefined =>
     .filter((size) => size !== undefined)
     .toSorted(compare)[0];
 
-/** Runs late, so that a StorageClass that does not support expansion does not block other rules. */
 export const growVolumes: Rule<Listed> = { whileSuspended: 'skip', evaluate: volumesToGrow };
 
 const isExpanding = (slot: Slot): boolean =>
@@ -71,6 +72,8 @@ export const expansionFailure = (s: ClusterState, slot: Slot): string | undefine
 };
 
 export const waitForVolumes: Rule<Listed> = {
+  holdsBack: ['Rollout'],
+  traits: (hold) => ({ isProgressing: hold.do === 'Wait' }),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const staying = s.occupied.filter((slot) => !needsNewVolume(s, slot));

@@ -264,3 +264,22 @@ test('a ReadWriteOncePod store gets snapshots but no archiver', async () => {
   assert.deepEqual([h.pods(), h.base.snapshots[0]?.status?.phase], [[], 'Complete']);
   assert.match(h.health(), /^False ArchiveLagging: .*ReadWriteOncePod/);
 });
+
+test('the archiver keeps the placement with which the members serve while a change of it has not worked', async () => {
+  const h = await startArchiving();
+  const { uid } = h.pod().metadata;
+  const { spec } = h.base.ctx.caches.members.get(NAMESPACE, 'demo-0') ?? assert.fail();
+  const { status } = h.base.ctx.caches.quorums.get(NAMESPACE, 'demo') ?? assert.fail();
+  const serveWith = (pod: object) =>
+    h.update(resources.etcdquorums, 'demo', {
+      status: { ...status, servedSettings: { restartHash: 'served', version: '3.6.16', pod } },
+    });
+  const template = { ...spec.template, spec: { ...spec.template.spec, nodeSelector: { pool: 'ectd' } } };
+  serveWith(spec.template.spec);
+  h.update(resources.etcdmembers, 'demo-0', { spec: { ...spec, template } });
+  await h.run(120);
+  assert.equal(h.pod().metadata.uid, uid);
+  serveWith(template.spec);
+  await h.run(120);
+  assert.deepEqual(h.pod().spec?.nodeSelector, { pool: 'ectd' });
+});

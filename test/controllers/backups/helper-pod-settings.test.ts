@@ -246,8 +246,8 @@ it("inherits nothing from another cluster's member, or from one of another opera
     { metadata: { name: 'demo-0' }, spec: { clusterName: 'demo' } },
     { ...own, spec: { ...own.spec, clusterName: 'other' } },
   ] as EtcdMember[];
-  assert.equal(helperSource('demo', others), undefined);
-  assert.equal(helperSource('demo', [...others, own]), own.spec);
+  assert.equal(helperSource('demo', others, undefined), undefined);
+  assert.equal(helperSource('demo', [...others, own], undefined), own.spec);
 });
 
 describe('the resources of helper Pods', () => {

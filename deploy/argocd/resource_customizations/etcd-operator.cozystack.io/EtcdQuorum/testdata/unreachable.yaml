@@ -35,7 +35,7 @@ status:
     - type: Stalled
       status: "False"
       reason: Settled
-      message: no manual action is needed
+      message: the operator is not waiting for a decision
       lastTransitionTime: 2030-01-01T00:00:00.000Z
       observedGeneration: 2
     - type: Ready

@@ -5,9 +5,16 @@ import { forSteps, type Invariant } from './invariant.ts';
 export const oneMemberTries: Invariant = {
   name: 'at most one member starts with settings that have not served, unless the others were down without them',
   check: forSteps({
-    BringUp: ({ quorum, change, occupied }, { placements }) => {
+    BringUp: ({ quorum, rollout, occupied, observed }, { placements }) => {
       const { servedSettings, trial, operation, restoring } = quorum?.status ?? {};
-      if (change?.canReturn !== true || restoring !== undefined || operation?.kind === 'RecoverQuorum')
+      // All of these members are down with the current revision if its Pod is rejected.
+      if (observed.rejected?.current !== undefined) return undefined;
+      if (
+        rollout === undefined ||
+        rollout.state === 'Irreversible' ||
+        restoring !== undefined ||
+        operation?.kind === 'RecoverQuorum'
+      )
         return undefined;
       const wasDown = (name: string): boolean =>
         trial?.members.some((one) => one.name === name && (one.was === 'Down' || one.was === 'Failing')) === true;
@@ -18,7 +25,10 @@ export const oneMemberTries: Invariant = {
       );
       const starting = candidates.filter(
         ({ pod, serving }) =>
-          pod?.deleting === false && pod.restartHash === change.wanted.restartHash && !serving && !isVerifiedStart(pod),
+          pod?.deleting === false &&
+          pod.restartHash === rollout.update.restartHash &&
+          !serving &&
+          !isVerifiedStart(pod),
       );
       const names = [...added, ...starting].map(({ member }) => member.name);
       return added.length > 0 && names.length > 1 ? `${names.join(', ')} would all start with new settings` : undefined;

@@ -33,7 +33,9 @@ const stepFor = (
     pod: { containers: [{ name: 'etcd', resources: served }] },
   };
   const quorum = { ...observed.quorum, status: { ...observed.quorum?.status, servedSettings } };
-  return plan({ ...observed, members, quorum } as typeof observed, failedRules).step;
+  return plan({ ...observed, members, quorum } as typeof observed, {
+    setbacks: failedRules.map((rule) => ({ rule, do: 'ResizePod' })),
+  }).step;
 };
 
 const decide = (...args: Parameters<typeof stepFor>) => stepFor(...args).do;

@@ -2,12 +2,15 @@
  * Downgrades to a lower minor version using etcd's downgrade protocol, in which etcd migrates its data before any
  * member changes version.
  */
+
 import { compareMinors, minorOf, needsDowngrade } from '../../../api/upgrade-path.ts';
-import { type Rule, STARTING_RECHECK_MS, wait } from '../cluster/rule.ts';
+import { wait } from '../cluster/hold.ts';
+import { type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import { isHealthyVoter, type Listed } from '../cluster/state.ts';
-import { downgradeUnderWay, isPreparedFor, rolloutRefusal, runningVersions } from './rollout.ts';
+import { downgradeUnderWay, isPreparedFor, rolloutRefusal, runningVersions } from './restarts.ts';
 
 export const downgrade: Rule<Listed> = {
+  traits: () => ({ rank: 'progress' }),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { quorum } = s;

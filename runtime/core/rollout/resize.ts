@@ -1,14 +1,15 @@
 /** Changes a member's CPU and memory without a restart. Whatever cannot be resized is left to the rollout. */
+
 import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { RESIZABLE } from '../../../api/restart-part.ts';
 import { compare } from '../../../api/util/quantity.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
-import { named, type Rule, wait } from '../cluster/rule.ts';
-import { etcdContainer } from '../cluster/settings.ts';
+import { named, type Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
-import { isOutdated } from '../pods/outdated.ts';
-import { nextToRoll } from './rollout.ts';
+import { nextToRoll } from './restarts.ts';
+import { etcdContainer, isOutdated } from './state/revision.ts';
 
 /** How long the kubelet may defer a resize, in the hope that other Pods leave, before the member is restarted. */
 const RESIZE_TIMEOUT_MS = 30_000;
@@ -57,11 +58,11 @@ const takesNothingAway = (from: ResourceRequirements, to: ResourceRequirements):
  * The values that a LimitRange or a webhook added to the Pod, as it would to a new one. They are known only for a Pod
  * that has the settings that last served, or is being resized from them.
  */
-const addedAtAdmission = ({ change }: Listed, { restartHash, resources }: ObservedPod): ResourceRequirements => {
-  if (change === undefined || resources === undefined) return {};
+const addedAtAdmission = ({ rollout }: Listed, { restartHash, resources }: ObservedPod): ResourceRequirements => {
+  if (rollout === undefined || resources === undefined) return {};
   const { requested, requestedAt } = resources;
-  if (restartHash !== change.previous.restartHash && requestedAt === undefined) return {};
-  const written = withDefaults(etcdContainer(change.previous.spec)?.resources);
+  if (restartHash !== rollout.current.restartHash && requestedAt === undefined) return {};
+  const written = withDefaults(etcdContainer(rollout.current.spec)?.resources);
   const added = (part: (typeof PARTS)[number]) =>
     Object.fromEntries(Object.entries(requested[part] ?? {}).filter(([name]) => written[part]?.[name] === undefined));
   return { requests: added('requests'), limits: added('limits') };
@@ -76,9 +77,9 @@ const withAdded = (wanted: ResourceRequirements, added: ResourceRequirements): R
 };
 
 export const resizeInPlace: Rule<Listed> = {
-  whileSuspended: 'skip',
   // If the API server rejects the request, rollOut takes over.
-  deferOnFailure: () => true,
+  isOptional: true,
+  whileSuspended: 'skip',
   evaluate: (s) => {
     const slot = s.quorum.status.operation === undefined ? nextToRoll(s) : undefined;
     if (slot?.pod?.resources === undefined || !slot.serving || !isOutdated(slot)) return undefined;

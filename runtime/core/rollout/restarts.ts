@@ -1,9 +1,7 @@
 /** Rolls out spec changes to running members one at a time, and stops while a member is unhealthy. */
 
-import { ANNOTATIONS } from '../../../api/names.ts';
 import { compareMinors, compareVersions, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
-import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
@@ -11,9 +9,9 @@ import type { Step } from '../cluster/steps.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { hasObsoleteGatewayCertificate } from '../pods/json-gateway.ts';
 import { desiredTrust } from '../pods/member-config.ts';
-import { isOutdated, needsRolloutToServe } from '../pods/outdated.ts';
-import { type Metadata, metadataPatch, metadataRecord } from '../pods/template-metadata.ts';
+import { needsRolloutToServe } from '../pods/outdated.ts';
 import { oldMemberStatuses } from '../takeover/state/old-members.ts';
+import { isOutdated } from './state/revision.ts';
 
 /**
  * Whether a member trusts different CAs than it should. etcd only reads them at startup, so the member has to restart.
@@ -31,44 +29,6 @@ export const hasOutdatedTrust = (s: ClusterState, slot: Slot): boolean => {
   if (hasObsoleteGatewayCertificate(s, pod)) return true;
   const differs = (has: string | undefined, needs: string | undefined): boolean => needs !== undefined && has !== needs;
   return differs(pod.trust?.client, wanted?.client) || differs(pod.trust?.peer, wanted?.peer);
-};
-
-/**
- * Updates labels and annotations on Pods and volumes in place. Also backfills what older operator versions did not
- * write: the hashes of an up-to-date Pod, and the namespace of a volume whose member is serving.
- */
-export const metadataToWrite = (s: ClusterState): Step | undefined => {
-  const changes = (record: string | undefined, wanted: Metadata): boolean => record !== metadataRecord(wanted);
-  const pods = s.occupied.flatMap((slot) => {
-    const { pod, member } = slot;
-    const { metadata } = member.spec.template;
-    if (pod === undefined || pod.deleting || isOutdated(slot)) return [];
-    const hasCurrentHashes =
-      pod.templateHash === member.templateHash &&
-      pod.restartHash === member.restartHash &&
-      pod.fixedHash === member.fixedHash;
-    if (hasCurrentHashes && !changes(pod.metadata, metadata)) return [];
-    const { labels, annotations } = metadataPatch(pod.metadata, metadata);
-    const hashes = {
-      [ANNOTATIONS.template]: member.templateHash,
-      [ANNOTATIONS.restart]: member.restartHash,
-      ...omitUndefined({ [ANNOTATIONS.fixed]: member.fixedHash }),
-    };
-    return [{ name: pod.name, uid: pod.uid, labels, annotations: { ...annotations, ...hashes } }];
-  });
-  const volumes = s.occupied.flatMap(({ volume, member, serving }) => {
-    const wanted = member.spec.volumeClaimTemplate?.metadata;
-    if (volume === undefined || volume.deleting || wanted === undefined) return [];
-    // Earlier releases did not write these.
-    const missing = omitUndefined({
-      [ANNOTATIONS.namespace]: serving && volume.namespace === undefined ? s.observed.namespace : undefined,
-      [ANNOTATIONS.servedUID]: serving && volume.unserved !== undefined ? volume.uid : undefined,
-    });
-    if (Object.keys(missing).length === 0 && !changes(volume.metadata, wanted)) return [];
-    const { labels, annotations } = metadataPatch(volume.metadata, wanted);
-    return [{ name: volume.name, uid: volume.uid, labels, annotations: { ...annotations, ...missing } }];
-  });
-  return pods.length + volumes.length === 0 ? undefined : { do: 'WriteMetadata', pods, volumes };
 };
 
 /**
@@ -128,9 +88,10 @@ export const isMigrating = (s: ClusterState, version: string): boolean =>
   );
 
 /** Whether etcd runs with settings that were given up, and has never responded with them. */
-const hangsWithFailedSettings = ({ change }: ClusterState, pod: ObservedPod): boolean =>
-  change?.failure?.reason === 'NotAnswering' &&
-  pod.restartHash === change.wanted.restartHash &&
+const hangsWithFailedSettings = ({ rollout }: ClusterState, pod: ObservedPod): boolean =>
+  rollout?.state === 'RolledBack' &&
+  rollout.failure.reason === 'NotAnswering' &&
+  pod.restartHash === rollout.update.restartHash &&
   !pod.ready &&
   !pod.etcd.known &&
   pod.verifiedContainer === undefined;
@@ -153,7 +114,7 @@ export const deleteStoppedOutdatedPods = (s: ClusterState): Step | undefined => 
       : [],
   );
   const why =
-    s.change?.failure === undefined
+    s.rollout?.state !== 'RolledBack'
       ? 'the spec changed and etcd is not running in this Pod'
       : 'the new settings have failed, so the member returns to the previous ones';
   return pods.length === 0 ? undefined : { do: 'DeletePods', reason: 'Restarting', why, pods };
@@ -185,7 +146,7 @@ export const mayNeedRollout = (s: ClusterState): boolean =>
 export const isRolloutOver = (s: ClusterState): boolean =>
   s.quorum?.spec.replicas === 0 ||
   (s.quorum?.status.operation === undefined &&
-    s.change?.failure === undefined &&
+    s.rollout?.state !== 'RolledBack' &&
     s.occupied.every((slot) => slot.serving && !isOutdated(slot) && !hasOutdatedTrust(s, slot)));
 
 /** Whether two EtcdMembers have the same template. Their names differ, but the name is not part of the Pod's spec. */

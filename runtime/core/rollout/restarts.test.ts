@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { ClusterState, Slot } from '../cluster/state.ts';
-import { isOutdated } from '../pods/outdated.ts';
-import { nextToRoll } from './rollout.ts';
+import { nextToRoll } from './restarts.ts';
+import { isOutdated } from './state/revision.ts';
 
 const OLD = 'quay.io/coreos/etcd:v3.6.16';
 const NEW = 'quay.io/coreos/etcd:v3.6.17';

@@ -9,15 +9,15 @@ import { createIfAbsent, DONE, type Outcome, patchQuorumStatus, type StepContext
 
 export const checkImage = async (stepCtx: StepContext, step: StepOf<'CheckImage'>): Promise<Outcome> => {
   const { ctx, observed, decision } = stepCtx;
-  const { change, occupied } = decision.clusterState;
+  const { rollout, occupied } = decision.clusterState;
   const { namespace } = observed;
   const slots = occupied.filter(({ member }) => step.members.includes(member.name));
   await Promise.all(
     slots.map(async ({ member, pod }) => {
       const stored = ctx.caches.members.get(namespace, member.name);
-      if (change === undefined || pod?.node === undefined || stored === undefined) return;
+      if (rollout === undefined || pod?.node === undefined || stored === undefined) return;
       try {
-        const check = imageCheckPod(namespace, member, pod.node, change.wanted);
+        const check = imageCheckPod(namespace, member, pod.node, rollout.update);
         await createIfAbsent(stepCtx, resources.pods, ctx.caches.pods, check);
       } catch (error) {
         // A namespace without room for one more Pod must still be able to upgrade.

@@ -1,0 +1,157 @@
+/**
+ * Chooses the canaries: the members that get the update revision before it is promoted. state/assignment.ts reads that
+ * record, and the ordinary rules then start, restart or replace the members.
+ */
+
+import { CHANGES, wait } from '../cluster/hold.ts';
+import type { Rule } from '../cluster/rule.ts';
+import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
+import type { Step, StepOf } from '../cluster/steps.ts';
+import { hasNodeForMember } from '../cluster/surge.ts';
+import { isRegainingMembers } from '../members/regaining.ts';
+import { canUseStandIn } from '../members/stand-in.ts';
+import { checkMemberSpecs } from '../pods/member-predicates.ts';
+import { settingsFailure } from '../pods/settings-failure.ts';
+import { runsRevision } from './state/revision.ts';
+import type { Canary, Rollout } from './state/rollout.ts';
+import { canaryState, isUnderWay, soaksUntil } from './state/rollout.ts';
+
+/** How long a running member must have been out of service before the update revision may be meant to repair it. */
+const DOWN_AFTER_MS = 60_000;
+
+const recordCanaries = ({ update }: Rollout, canaries: readonly Canary[], why: string): StepOf<'RecordTrial'> => ({
+  do: 'RecordTrial',
+  why,
+  trial: { restartHash: update.restartHash, members: [...canaries] },
+});
+
+/** What has to happen before a rollout stops this member, or undefined if it may stop now. */
+export const beforeRestart = (s: ClusterState, slot: Slot): Step | undefined => {
+  const { rollout } = s;
+  if (rollout === undefined || slot.member.restartHash !== rollout.update.restartHash) return undefined;
+  const until = soaksUntil(rollout);
+  if (until !== undefined) {
+    const message = 'the first member has to keep serving with the new settings before the next one restarts';
+    return wait('RollingOut', message, until - s.observed.now);
+  }
+  const isPromoted = rollout.state === 'Promoted';
+  // While one of two members restarts, the other does not serve, and the state falls back to Canary.
+  if (!isUnderWay(rollout) || (isPromoted && s.occupied.length > 2)) return undefined;
+  // The canary for an in-memory member is its stand-in, which offerSettings chooses when it joins.
+  const hasStandIn = (slot.hasMemoryStorage || slot.wantsMemoryStorage) && canUseStandIn(s);
+  if (hasStandIn || canaryState(rollout, slot) !== undefined) return undefined;
+  const { name } = slot.member;
+  const canary = { name, was: slot.serving ? 'Serving' : 'Failing' } as const;
+  const why = `${name} gets the new settings ${isPromoted ? 'next' : 'first'}`;
+  return checkMemberSpecs([slot]) ?? { ...recordCanaries(rollout, [canary], why), starts: name };
+};
+
+/** The recorded canaries, except those that still or again serve with the current revision, which can be chosen anew. */
+const remainingCanaries = (s: ClusterState, rollout: Rollout): readonly Canary[] =>
+  s.occupied.flatMap((slot) => {
+    const was = canaryState(rollout, slot);
+    const isUntouched = runsRevision(slot, rollout.current) && (slot.serving || was === 'Serving');
+    return was === undefined || isUntouched ? [] : [{ name: slot.member.name, was }];
+  });
+
+/** The members that have the update revision or are about to get it. */
+const triedMembers = (s: ClusterState, rollout: Rollout): readonly Slot[] => {
+  const names = remainingCanaries(s, rollout).map(({ name }) => name);
+  return s.occupied.filter((slot) => names.includes(slot.member.name) || runsRevision(slot, rollout.update));
+};
+
+const addCanaries = (s: ClusterState, rollout: Rollout, slots: readonly Slot[], was: Canary['was'], why: string) => {
+  const names = slots.map(({ member }) => member.name);
+  const kept = remainingCanaries(s, rollout).filter(({ name }) => !names.includes(name));
+  return recordCanaries(rollout, [...kept, ...names.map((name) => ({ name, was }))], `${names.join(', ')} ${why}`);
+};
+
+const isLongDown = (s: ClusterState, { member, pod, serving }: Slot): boolean => {
+  const ready = member.status.conditions?.find(({ type, status }) => type === 'Ready' && status === 'False');
+  const isRunning = pod?.container.state === 'running' && pod.host?.is === 'ready';
+  const since = Math.max(Date.parse(ready?.lastTransitionTime ?? ''), pod?.createdAt ?? 0);
+  return !serving && isRunning && member.status.isVoter === true && s.observed.now - since >= DOWN_AFTER_MS;
+};
+
+/** `Failing` if the member is down because of the revision that it runs, and `Down` if the cause may be another. */
+const stateWithoutUpdate = (s: ClusterState, rollout: Rollout, slot: Slot): 'Failing' | 'Down' | undefined => {
+  if (slot.pod === undefined || runsRevision(slot, rollout.update)) return undefined;
+  // A Pod with an earlier update revision returns to the current one first, unless that has failed on it too.
+  const { members = [] } = s.quorum?.status.trial ?? {};
+  const hasFailedBefore = members.some(({ name, was }) => name === slot.member.name && was === 'Failing');
+  if (!runsRevision(slot, rollout.current) && !hasFailedBefore) return undefined;
+  const failure = settingsFailure(s, slot);
+  if (failure?.isLasting === true || failure?.reason === 'OutOfMemory') return 'Failing';
+  return failure !== undefined || isLongDown(s, slot) ? 'Down' : undefined;
+};
+
+type Choice = (s: Bootstrapped, rollout: Rollout) => Step | undefined;
+
+/** A member that was chosen because it was down, and has come back by itself, needs no repair any more. */
+const dropRecovered: Choice = (s, rollout) => {
+  const recovered = s.occupied.find(
+    (slot) =>
+      slot.serving && runsRevision(slot, rollout.current) && (canaryState(rollout, slot) ?? 'Serving') !== 'Serving',
+  );
+  const why = `${recovered?.member.name} serves with the previous settings`;
+  return recovered && recordCanaries(rollout, remainingCanaries(s, rollout), why);
+};
+
+/** All members that the current revision keeps down get the update revision at once, since they have nothing to lose. */
+const chooseFailing: Choice = (s, rollout) => {
+  const failing = s.occupied.filter(
+    (slot) => canaryState(rollout, slot) !== 'Failing' && stateWithoutUpdate(s, rollout, slot) === 'Failing',
+  );
+  return failing.length === 0
+    ? undefined
+    : addCanaries(s, rollout, failing, 'Failing', 'cannot run with the previous settings');
+};
+
+/** Members that are down for an unknown cause get it one at a time. */
+const chooseDown: Choice = (s, rollout) => {
+  const tried = triedMembers(s, rollout);
+  const down = s.occupied.find((slot) => !tried.includes(slot) && stateWithoutUpdate(s, rollout, slot) === 'Down');
+  // Members cannot serve before a majority is back, so it has to be enough that the others have started.
+  return down !== undefined && tried.every(({ pod }) => pod?.container.state === 'running')
+    ? addCanaries(s, rollout, [down], 'Down', 'is down, which the new settings may repair')
+    : undefined;
+};
+
+/**
+ * Whether the member that is being added should be the canary, which costs no vote. A cluster that has lost a member
+ * needs it back first, and so does one whose member has left without a stand-in if no node can take the new Pod.
+ */
+const mayJoinAsCanary = (s: Bootstrapped, { canaries, current, update }: Rollout, slot: Slot): boolean => {
+  const { operation, surge } = s.quorum.status;
+  if (operation?.kind !== 'AddMember' || operation.target !== slot.member.name || slot.pod !== undefined) return false;
+  // A leader without TLS could not send it a snapshot. In-memory members have no other way to get new settings.
+  const addsPeerTls = current.spec.tls?.peer === undefined && update.spec.tls?.peer !== undefined;
+  if (addsPeerTls && !slot.wantsMemoryStorage) return false;
+  if (surge !== undefined) return surge.noRoom === undefined || hasNodeForMember(s);
+  // During an alarm, a rollout replaces an in-memory member without a stand-in.
+  const isSuccessor = canaries.some(({ name }) => !s.occupied.some((other) => other.member.name === name));
+  return (isSuccessor && !canUseStandIn(s)) || !isRegainingMembers(s);
+};
+
+const chooseJoining: Choice = (s, rollout) => {
+  const hasCanary = triedMembers(s, rollout).some((slot) => !runsRevision(slot, rollout.current));
+  const joining = hasCanary ? undefined : s.occupied.find((slot) => mayJoinAsCanary(s, rollout, slot));
+  if (joining === undefined || checkMemberSpecs([{ ...joining, member: rollout.update }]) !== undefined)
+    return undefined;
+  const step = addCanaries(s, rollout, [joining], 'Joining', 'joins with the new settings');
+  return { ...step, starts: joining.member.name };
+};
+
+/** Chooses canaries among the members that no rollout restarts: those that are down, and those that are joining. */
+export const offerSettings: Rule<Bootstrapped> = {
+  whileSuspended: 'skip',
+  work: 'Start',
+  holdsBack: CHANGES,
+  evaluate: (s) => {
+    const { rollout } = s;
+    if (!isUnderWay(rollout) || s.quorum.spec.replicas === 0) return undefined;
+    return (
+      dropRecovered(s, rollout) ?? chooseFailing(s, rollout) ?? chooseDown(s, rollout) ?? chooseJoining(s, rollout)
+    );
+  },
+};

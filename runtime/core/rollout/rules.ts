@@ -1,0 +1,123 @@
+/** The rules that apply spec changes to members. */
+
+import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
+import { CHANGES, wait } from '../cluster/hold.ts';
+import { chooseLeader, waitForFollowers } from '../cluster/maintenance.ts';
+import type { ObservedPod } from '../cluster/observed.ts';
+import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
+import { type Bootstrapped, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
+import type { Step } from '../cluster/steps.ts';
+import { moveMember, reportNoRoom } from '../members/stand-in.ts';
+import { hasObsoleteGatewayCertificate } from '../pods/json-gateway.ts';
+import { isRefused, isVolumeHeldByPod, refusalOf } from '../pods/member-predicates.ts';
+import { needsRolloutToServe } from '../pods/outdated.ts';
+import { refusedToStart } from '../quorum-loss/quorum.ts';
+import { volumeShortfall } from '../updates/volume-replacement.ts';
+import { beforeRestart } from './canary.ts';
+import {
+  deleteStoppedOutdatedPods,
+  hasOutdatedTrust,
+  isMigrating,
+  isPreparedFor,
+  nextToRoll,
+  rolloutRefusal,
+} from './restarts.ts';
+import { isOutdated } from './state/revision.ts';
+
+/** Gives a stopped member the settings that it should have now, without waiting for the kubelet's back-off. */
+export const remakeOutdatedPods: Rule<Bootstrapped> = {
+  work: 'Start',
+  whileSuspended: 'skip',
+  evaluate: deleteStoppedOutdatedPods,
+};
+
+/** Why the next member cannot restart with this version yet. */
+const holdForVersion = (s: Listed, { member, pod }: Slot): Step | undefined => {
+  const refusal = rolloutRefusal(s);
+  if (refusal !== undefined) return { do: 'AskHuman', reason: 'UpgradeRefused', message: refusal };
+  const { version } = member.spec;
+  const runs = pod?.etcd.known === true ? pod.etcd.value.version : version;
+  if (compareMinors(version, runs) < 0 && !isPreparedFor(s, version)) {
+    const message = `etcd ${version} cannot start on the data of ${member.name} yet`;
+    return { ...wait('Downgrading', message, STARTING_RECHECK_MS), rank: 'progress' };
+  }
+  return isMigrating(s, version)
+    ? wait('RollingOut', `etcd has not finished the upgrade to ${minorOf(runs)} yet`, STARTING_RECHECK_MS)
+    : undefined;
+};
+
+/**
+ * Transfers leadership before the leader restarts. A terminating etcd first waits about ten seconds for its open client
+ * streams and remains the leader meanwhile, after which watches that require a leader are cancelled.
+ */
+const restart = (s: Listed, slot: Slot, pod: ObservedPod): Step => {
+  const { name } = slot.member;
+  const next = isLeader(s, slot) ? chooseLeader(s) : undefined;
+  if (slot.memberID !== undefined && next?.memberID !== undefined) {
+    const why = `${name} is about to restart, so leadership moves to ${next.member.name}`;
+    return { do: 'MoveLeader', from: slot.memberID, to: next.memberID, why, restarts: named(pod) };
+  }
+  const why =
+    hasOutdatedTrust(s, slot) && !hasObsoleteGatewayCertificate(s, pod)
+      ? `${name} restarts to update its trusted CAs`
+      : `${name} restarts with its new settings`;
+  return { do: 'DeletePods', reason: 'RollingOut', why, pods: [named(pod)] };
+};
+
+const replaceInMemory = (s: Listed, slot: Slot): Step => {
+  const why = 'its settings changed and its data would not survive a restart';
+  // Losing the stand-in of a single member costs the quorum, and an in-memory survivor cannot be recovered from.
+  const move = s.occupied.length === 1 ? undefined : moveMember(s, { slot, purpose: 'Rollout', why });
+  const message = `${slot.member.name} keeps its data in memory, so a restart would lose data or quorum: raise replicas to 3 first`;
+  return move ?? reportNoRoom(s) ?? { do: 'AskHuman', reason: 'RolloutHeld', message };
+};
+
+const updateNextMember = (s: Listed): Step | undefined => {
+  if (s.quorum.status.operation !== undefined || s.occupied.length === 0) return undefined;
+  // A Pod can be ready and labelled as a voter yet unresponsive, in which case its vote may be missing.
+  if (!s.occupied.every((slot) => isHealthyVoter(slot) && !isVolumeHeldByPod(slot))) return undefined;
+  if (!s.occupied.every((slot) => slot.serving || needsRolloutToServe(slot))) return undefined;
+  const slot = nextToRoll(s);
+  if (slot?.pod === undefined) return undefined;
+  // The lower quota that comes with smaller volumes would make etcd reject all writes. moveMembers reports this.
+  if (isOutdated(slot) && volumeShortfall(s) !== undefined) return undefined;
+  const first = holdForVersion(s, slot) ?? waitForFollowers(s, 'RollingOut') ?? beforeRestart(s, slot);
+  if (first !== undefined) return first;
+  // After a switch to in-memory storage, the next Pod would not mount the volume.
+  return slot.hasMemoryStorage || slot.wantsMemoryStorage ? replaceInMemory(s, slot) : restart(s, slot, slot.pod);
+};
+
+/**
+ * Restarts a member only while all are serving, so the rollout stops if the first updated member does not come back.
+ * While the update revision is rejected, members still restart with the current one, for example to trust a new CA.
+ */
+export const rollOut: Rule<Listed> = {
+  whileSuspended: 'skip',
+  evaluate: (s) => {
+    const rejection = s.observed.rejected?.update;
+    return updateNextMember(s) ?? (rejection && { do: 'AskHuman', ...rejection });
+  },
+};
+
+export const waitForMembers: Rule<Listed> = {
+  holdsBack: CHANGES,
+  traits: () => ({ rank: 'symptom' }),
+  whileSuspended: 'report',
+  evaluate: (s) => {
+    const late = s.occupied.filter((slot) => !slot.serving);
+    if (late.length === 0) return undefined;
+    const refused = refusedToStart(s);
+    if (refused !== undefined) return refused;
+    const refusal = late
+      .map((slot) => (isRefused(slot) ? refusalOf(slot) : undefined))
+      .find((one) => one !== undefined);
+    return wait(
+      refusal ?? 'Starting',
+      `${late.map(({ member, identity }) => `${member.name} (${identity.is === 'verified' ? 'not ready' : identity.why})`).join(', ')}`,
+      // Poll quickly only if a member can become ready soon, which it cannot on an unavailable node.
+      late.some(({ pod }) => pod?.container.state === 'running' && (pod.host?.is ?? 'ready') === 'ready')
+        ? STARTING_RECHECK_MS
+        : RETRY_MS,
+    );
+  },
+};

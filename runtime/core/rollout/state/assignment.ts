@@ -1,0 +1,84 @@
+/**
+ * Decides which revision each member's next Pod gets. `classify` puts the result into the slots, so the rules for
+ * restarts, replacements and scaling see one spec for each member and need not know about revisions.
+ */
+
+import type { Observed } from '../../cluster/observed.ts';
+import type { RevisionSlot } from './revision.ts';
+import { runsRevision, withCurrentRevision } from './revision.ts';
+import type { Rollout } from './rollout.ts';
+import { canaryState } from './rollout.ts';
+
+type Choice = 'current' | 'update';
+
+/** Whether the member serves, or did so until the cluster lost its quorum. */
+const isUp = ({ serving, pod }: RevisionSlot): boolean =>
+  serving ||
+  (pod?.container.state === 'running' && pod.container.id === pod.verifiedContainer && pod.unreadyOther === undefined);
+
+/**
+ * The one member without a Pod that starts with the update revision now. There is none while another is starting with
+ * it, because even a promoted revision may fail on the next node.
+ */
+const nextToStart = (rollout: Rollout, slots: readonly RevisionSlot[]): RevisionSlot | undefined => {
+  if (slots.some((slot) => runsRevision(slot, rollout.update) && !isUp(slot))) return undefined;
+  const podless = slots.filter(({ incarnation, pod }) => incarnation !== undefined && pod === undefined);
+  const canary = podless.find((slot) => canaryState(rollout, slot) !== undefined);
+  return canary ?? (rollout.state === 'Promoted' ? podless[0] : undefined);
+};
+
+/** Restored data is verified with the spec's version and quota, and may need them. */
+const isBeingRestored = ({ quorum }: Observed, { member }: RevisionSlot): boolean => {
+  const { operation, restoring } = quorum?.status ?? {};
+  return member.name === (operation?.kind === 'RecoverQuorum' ? operation.target : restoring?.target);
+};
+
+/** The update revision cannot make things worse for such a member, and may be meant to repair it. */
+const isDownWithCurrent = (observed: Observed, rollout: Rollout, slot: RevisionSlot): boolean => {
+  const was = canaryState(rollout, slot);
+  return was === 'Down' || was === 'Failing' || (slot.pod === undefined && observed.rejected?.current !== undefined);
+};
+
+const getsUpdate = (observed: Observed, rollout: Rollout, slots: readonly RevisionSlot[], slot: RevisionSlot) => {
+  const { pod, incarnation, member } = slot;
+  if (isBeingRestored(observed, slot) || isDownWithCurrent(observed, rollout, slot)) return true;
+  // A running member gets the update revision so that rollOut sees it as outdated. This alone restarts nothing. One whose
+  // etcd is not running keeps its revision, because remakeOutdatedPods would replace its Pod at once.
+  if (pod !== undefined) return pod.deleting || pod.container.state === 'running' || runsRevision(slot, member);
+  return incarnation === undefined ? rollout.state === 'Promoted' : slot === nextToStart(rollout, slots);
+};
+
+const chooseRevision = (
+  observed: Observed,
+  rollout: Rollout | undefined,
+  slots: readonly RevisionSlot[],
+  slot: RevisionSlot,
+): Choice => {
+  // Crossplane updates the EtcdMembers one by one.
+  if (rollout === undefined || slot.member.restartHash === rollout.current.restartHash) return 'current';
+  switch (rollout.state) {
+    case 'Irreversible':
+      return 'update';
+    case 'RolledBack':
+      return 'current';
+    case 'Blocked':
+      return runsRevision(slot, rollout.update) ? 'update' : 'current';
+    default:
+      return getsUpdate(observed, rollout, slots, slot) ? 'update' : 'current';
+  }
+};
+
+/** Replaces the spec of each member whose next Pod gets the current revision. */
+export const assignRevisions = <S extends RevisionSlot>(
+  observed: Observed,
+  rollout: Rollout | undefined,
+  slots: readonly S[],
+): readonly S[] => {
+  const served = observed.quorum?.status.servedSettings;
+  if (served === undefined) return slots;
+  return slots.map((slot) =>
+    chooseRevision(observed, rollout, slots, slot) === 'current'
+      ? { ...slot, member: withCurrentRevision(observed, slot, served) }
+      : slot,
+  );
+};
