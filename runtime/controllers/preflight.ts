@@ -1,6 +1,6 @@
 /**
- * Checks with the API server that the Pods and volumes replacing those a step stops could start. It changes nothing, so
- * `kubectl etcd plan` uses it too.
+ * Plans until a step passes the checks before its execution: the limit on rollouts, the invariants, and a dry run of the
+ * Pods and volumes that replace those it stops. The dry runs change nothing, so `kubectl etcd plan` uses them too.
  */
 
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.js';

@@ -49,7 +49,7 @@ export type Evaluation = {
   readonly rule: string;
   /** The step to execute. If there is none, the first hold, or `Settled`. */
   readonly step: Step;
-  /** Set if the step has had a setback, and no other rule has one. */
+  /** Set if the step has had a setback, and is tried again because no other rule has anything to do. */
   readonly isRetry?: true;
   /** The holds up to the rule with a new step, in the order of their rules. */
   readonly holds: readonly ActiveHold[];
@@ -124,7 +124,8 @@ const record = (s: ClusterState, found: Findings, { rule, step }: Result, attemp
 
 /** A rule that has stopped the members must keep them stopped even while it cannot go on itself. */
 const keepStartBlocker = (s: ClusterState, found: Findings, rule: PlannedRule): void => {
-  if (typeof rule.holdsBack === 'object' || isHeldBack(found, 'Upkeep')) return;
+  const mayBlockStarts = typeof rule.holdsBack === 'function' || isStartBlocker(rule.holdsBack);
+  if (!mayBlockStarts || isHeldBack(found, 'Upkeep')) return;
   const result = resultOf(s, rule);
   const heldBack = result && heldBackBy(s, result);
   if (heldBack !== undefined && isStartBlocker(heldBack)) found.heldBack.push(heldBack);

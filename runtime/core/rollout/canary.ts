@@ -112,7 +112,8 @@ const chooseDown: Choice = (s, rollout) => {
   const tried = triedMembers(s, rollout);
   const down = s.occupied.find((slot) => !tried.includes(slot) && stateWithoutUpdate(s, rollout, slot) === 'Down');
   // Members cannot serve before a majority is back, so it has to be enough that the others have started.
-  return down !== undefined && tried.every(({ pod }) => pod?.container.state === 'running')
+  const hasStarted = (slot: Slot) => runsRevision(slot, rollout.update) && slot.pod?.container.state === 'running';
+  return down !== undefined && tried.every(hasStarted)
     ? addCanaries(s, rollout, [down], 'Down', 'is down, which the new settings may repair')
     : undefined;
 };
