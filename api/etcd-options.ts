@@ -341,7 +341,8 @@ export const parseFlag = (
   flag: string,
   text: string,
 ): { readonly name: string; readonly option: EtcdOption; readonly value: OptionValue } | undefined => {
-  const [name, option] = Object.entries<EtcdOption>(ETCD_OPTIONS).find(([, one]) => flagsOf(one).includes(flag)) ?? [];
+  const [name, option] =
+    Object.entries<EtcdOption>(ETCD_OPTIONS).find(([, definition]) => flagsOf(definition).includes(flag)) ?? [];
   if (name === undefined || option === undefined) return undefined;
   const { type } = option.schema;
   const isNumber = type === 'integer' && /^\d{1,16}$/.test(text);

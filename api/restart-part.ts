@@ -52,13 +52,13 @@ export const restartRelevantSpec = ({ template, options, version, jwt }: EtcdMem
 export const RESIZABLE = ['cpu', 'memory'] as const;
 
 const withoutResizable = (map: Readonly<Record<string, string>> = {}): Record<string, string> =>
-  Object.fromEntries(Object.entries(map).filter(([name]) => !RESIZABLE.some((one) => one === name)));
+  Object.fromEntries(Object.entries(map).filter(([name]) => !RESIZABLE.some((resizable) => resizable === name)));
 
 /** The spec without what Kubernetes can resize. A variable that is derived from the resources needs a restart too. */
 export const withoutResources = (spec: EtcdMemberSpec): EtcdMemberSpec => {
   const { template } = spec;
   const readsResources = template.spec.containers.some(({ env }) =>
-    env?.some((one) => one.valueFrom?.resourceFieldRef),
+    env?.some((variable) => variable.valueFrom?.resourceFieldRef),
   );
   const containers = template.spec.containers.map((container) => {
     if (container.name !== CONTAINER || readsResources) return container;

@@ -113,8 +113,8 @@ const parserFor = (act: Act, write: Write): { readonly program: Parser; readonly
   const leaves = COMMANDS.map((command) => {
     const [own = '', group] = command.name.split(' ').reverse();
     const parser = configure(parentOf(group).command(own)).description(command.summary);
-    for (const one of [command.argument, command.second])
-      if (one !== undefined) parser.argument(one.name, one.description);
+    for (const argument of [command.argument, command.second])
+      if (argument !== undefined) parser.argument(argument.name, argument.description);
     if (command.rest !== undefined) parser.argument(command.rest.name, command.rest.description);
     for (const { flags, description: what, repeats } of command.options ?? []) {
       if (repeats) parser.option(flags, what, (value: string, earlier: string[] = []) => [...earlier, value]);

@@ -1,3 +1,3 @@
 /** A count with its noun, such as `1 member` or `1,200 keys`. */
-export const pluralize = (count: number, one: string, several = `${one}s`): string =>
-  `${count.toLocaleString('en')} ${count === 1 ? one : several}`;
+export const pluralize = (count: number, singular: string, several = `${singular}s`): string =>
+  `${count.toLocaleString('en')} ${count === 1 ? singular : several}`;

@@ -29,9 +29,9 @@ describe('a credential plugin', () => {
         /\/nix\/login in your kubeconfig could not be run: ENOENT\. Install it by x\.$/,
       ],
     ];
-    for (const [one, expected] of cases) {
+    for (const [plugin, expected] of cases) {
       await assert.rejects(
-        runCredentialPlugin(one, false),
+        runCredentialPlugin(plugin, false),
         (error: Error) => expected.test(error.message) && !/geheim/.test(error.message),
       );
     }

@@ -25,8 +25,8 @@ const run = async (api: FakeApi, phase: string, states: Record<string, object>):
   const containerStatuses = Object.entries(states).map(([name, state]) => ({ name, state }));
   const whileWaiting = async (): Promise<void> => {
     now += 10_000;
-    for (const one of api.store.list(resources.pods)) {
-      api.store.put(resources.pods, { ...one, status: { phase, containerStatuses } } as never);
+    for (const pod of api.store.list(resources.pods)) {
+      api.store.put(resources.pods, { ...pod, status: { phase, containerStatuses } } as never);
     }
   };
   try {

@@ -85,7 +85,7 @@ const addMember = (observed: Observed, target: string): Observed => {
   const pods = [servingPod(observed, joined, incarnation, currentLeaderID(observed))];
   const volumes = volume === undefined ? [] : [volume];
   return withMemberList(
-    mapMembers(observed, (one) => (one === member ? { ...joined, pods, volumes } : one)),
+    mapMembers(observed, (existing) => (existing === member ? { ...joined, pods, volumes } : existing)),
     [...memberList(observed), memberListEntry(observed, joined, incarnation, memberID)],
   );
 };

@@ -225,7 +225,7 @@ const currentPod = (
   const host = live.nodes?.find(({ metadata }) => metadata?.name === node);
   const ready = readyCondition(object);
   const version = member.status.version ?? member.spec.version;
-  const container = pod?.status?.containerStatuses?.find((one) => one.name === CONTAINER);
+  const container = pod?.status?.containerStatuses?.find((containerStatus) => containerStatus.name === CONTAINER);
   const state = container !== undefined && container.state?.running === undefined ? 'waiting' : 'running';
   return {
     ...serving,

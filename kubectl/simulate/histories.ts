@@ -123,7 +123,7 @@ const setSource = (backups: StoredBackups, point: Point, context: StoreContext):
   } as Restore['source'];
   const request = omitUndefined({ ifExists: context.ifExists, source: uriOf(source) });
   const replaces = [undefined, ...backups.histories.map(({ clusterID }) => clusterID)].find(
-    (one) => decideStart(backups, { ...request, ...omitUndefined({ replaces: one }) }).from === 'source',
+    (replacedID) => decideStart(backups, { ...request, ...omitUndefined({ replaces: replacedID }) }).from === 'source',
   );
   const bootstrap = { restore: { source, ...omitUndefined({ replaces }) } };
   const discards = replaces === undefined ? '' : ` and give up cluster ID ${replaces}`;
@@ -181,7 +181,9 @@ const waysWhileRunning = (
   );
   if (!isOwn) return { actions: [], edits: [] };
   const canRestore = phase !== 'QuorumLost' && phase !== 'Paused' && quorum?.spec.medium !== 'Memory';
-  const hasOther = histories.some((one) => !one.isCurrent && one.replacedBy.length === 0 && hasData(one));
+  const hasOther = histories.some(
+    (history) => !history.isCurrent && history.replacedBy.length === 0 && hasData(history),
+  );
   const givenUp = isComparingVolumes(observed) ? 'the later writes in the backups' : hasOther && 'the other histories';
   return {
     actions: canRestore ? points.map((point) => restoreInPlace(point, context)) : [],
@@ -196,7 +198,7 @@ const waysWhileRunning = (
 const findMissingSnapshots = (backups: StoredBackups, { observed, destination }: StoreContext): string[] => {
   const stored = new Set(
     backups.histories.flatMap(({ snapshots }) =>
-      snapshots.flatMap((one) => (one.problem === 'Incomplete' ? [] : one.uri)),
+      snapshots.flatMap((snapshot) => (snapshot.problem === 'Incomplete' ? [] : snapshot.uri)),
     ),
   );
   return (ifKnown(observed.snapshots) ?? [])
@@ -215,7 +217,9 @@ const withoutLocked = (history: ListedHistory): ListedHistory => {
   return {
     ...history,
     windows: missingKeys.windows,
-    snapshots: snapshots.map((one) => (locked.has(one.uri) ? { problem: 'KeyMissing', ...one } : one)),
+    snapshots: snapshots.map((snapshot) =>
+      locked.has(snapshot.uri) ? { problem: 'KeyMissing', ...snapshot } : snapshot,
+    ),
   };
 };
 
@@ -224,17 +228,20 @@ export const describeStore = (backups: StoredBackups, context: StoreContext): St
   const { pastRestores = [], clusterID = ifKnown(observed.etcdCluster)?.status?.clusterID } =
     ifKnown(observed.quorum)?.status ?? {};
   const tips = findTips(backups.histories);
-  const listed = (one: StoredHistory): ListedHistory => {
+  const listed = (history: StoredHistory): ListedHistory => {
     const { revisionBefore = '' } =
-      pastRestores.find(({ outcome, lostClusterID }) => outcome === 'Complete' && lostClusterID === one.clusterID) ??
-      {};
-    const isShort = /^\d+$/.test(revisionBefore) && BigInt(revisionBefore) > BigInt(one.lastRevision);
+      pastRestores.find(
+        ({ outcome, lostClusterID }) => outcome === 'Complete' && lostClusterID === history.clusterID,
+      ) ?? {};
+    const isShort = /^\d+$/.test(revisionBefore) && BigInt(revisionBefore) > BigInt(history.lastRevision);
     return {
-      ...one,
-      isCurrent: one.clusterID === clusterID,
-      isNewest: tips.length === 1 && one === tips[0],
+      ...history,
+      isCurrent: history.clusterID === clusterID,
+      isNewest: tips.length === 1 && history === tips[0],
       replacedBy: backups.histories
-        .filter((other) => other !== one && !tips.includes(one) && !findTips([one, other]).includes(one))
+        .filter(
+          (other) => other !== history && !tips.includes(history) && !findTips([history, other]).includes(history),
+        )
         .map((other) => other.clusterID),
       ...(isShort ? { unstoredUntil: revisionBefore } : {}),
     };
@@ -247,7 +254,7 @@ export const describeStore = (backups: StoredBackups, context: StoreContext): St
     // Without a URI, `restore --at` reads only the first store.
     .filter(({ isCurrent }) => !isCurrent || isSecond || isComparingVolumes(observed))
     .toSorted((a, b) => Math.sign(a.replacedBy.length) - Math.sign(b.replacedBy.length))
-    .flatMap((one) => findLastPoint(one, backups.archiveURI))
+    .flatMap((history) => findLastPoint(history, backups.archiveURI))
     .slice(0, MAX_OFFERED);
   const contents: StoreContents = {
     read: true,
@@ -259,7 +266,7 @@ export const describeStore = (backups: StoredBackups, context: StoreContext): St
       ? waysBeforeBootstrap(backups, points, context)
       : waysWhileRunning(histories, points, context)),
   };
-  const locked = (ifKnown(observed.snapshots) ?? []).filter((one) => lacksKey(one, observed, contents));
+  const locked = (ifKnown(observed.snapshots) ?? []).filter((snapshot) => lacksKey(snapshot, observed, contents));
   return locked.length === 0
     ? contents
     : { ...contents, snapshotsWithoutKey: locked.map(({ metadata }) => metadata.name ?? '') };

@@ -90,7 +90,7 @@ const applyStatus = (observed: Observed, decision: Decision): Observed => {
       ? {}
       : { quorum: { ...observed.quorum, status: quorumStatus(decision)?.status ?? observed.quorum.status } }),
     members: observed.members.map((member) => {
-      const slot = slots.find((one) => one.member.name === member.name);
+      const slot = slots.find((slot) => slot.member.name === member.name);
       const status = slot === undefined ? undefined : memberStatus(decision.clusterState, slot);
       return status === undefined ? member : { ...member, status };
     }),

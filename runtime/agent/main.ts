@@ -134,7 +134,7 @@ program
         const newPassword = resetRootPassword === true ? password : undefined;
         printJson({ opened: await checkCommand(work, RESULT, endpoint, { client, roots }, newPassword) });
       } finally {
-        for (const one of [client, ...roots]) one.close();
+        for (const connection of [client, ...roots]) connection.close();
       }
     },
   );

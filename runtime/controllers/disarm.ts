@@ -27,7 +27,7 @@ export const disarmThrough = async (
   call: EtcdCall = {},
 ): Promise<void> => {
   const isCleared = ({ alarm, memberId }: EtcdAlarm): boolean =>
-    alarms.some((one) => one.alarm === alarm && one.memberId === memberId);
+    alarms.some((active) => active.alarm === alarm && active.memberId === memberId);
   const corrupt = isolatesAlarms ? [] : (await client.alarms(call)).filter(({ alarm }) => alarm === 'CORRUPT');
   const endsNoSpace = corrupt.length > 0 && corrupt.every(isCleared);
   if (endsNoSpace) await disarmNoSpace(client, call);

@@ -109,9 +109,12 @@ const REPORTS: readonly (readonly [parse: (end: Termination) => unknown, report:
 /** Copies of the value, in each of which one string has control characters. */
 const withEscapes = (value: unknown): unknown[] => {
   if (typeof value === 'string') return [`${value}\u001b[2J\u0007\u009b`, value.replace(/^./, '$&\u001b')];
-  if (Array.isArray(value)) return value.flatMap((item, at) => withEscapes(item).map((one) => value.with(at, one)));
+  if (Array.isArray(value))
+    return value.flatMap((item, at) => withEscapes(item).map((escaped) => value.with(at, escaped)));
   if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([name, field]) => withEscapes(field).map((one) => ({ ...value, [name]: one })));
+  return Object.entries(value).flatMap(([name, field]) =>
+    withEscapes(field).map((escaped) => ({ ...value, [name]: escaped })),
+  );
 };
 
 const stringsOf = (value: unknown): string[] =>

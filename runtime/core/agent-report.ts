@@ -50,7 +50,7 @@ export const time: Reader<string> = (value) => {
 export const oneOf =
   <const T>(allowed: readonly T[]): Reader<T> =>
   (value) =>
-    allowed.find((one) => one === value) ?? invalid();
+    allowed.find((choice) => choice === value) ?? invalid();
 
 /** Keeps the last items of a longer list. */
 export const list =

@@ -38,14 +38,14 @@ const withQuorum = (
 
 const withPod = (of: Observed, member: number, change: Partial<ObservedPod>): Observed => ({
   ...of,
-  members: of.members.map((one) =>
-    one.ordinal === member ? { ...one, pods: one.pods.map((pod) => ({ ...pod, ...change })) } : one,
+  members: of.members.map((existing) =>
+    existing.ordinal === member ? { ...existing, pods: existing.pods.map((pod) => ({ ...pod, ...change })) } : existing,
   ),
 });
 
 const withSpec = (of: Observed, change: Partial<ObservedMember['spec']>): Observed => ({
   ...of,
-  members: of.members.map((one) => ({ ...one, spec: { ...one.spec, ...change } })),
+  members: of.members.map((member) => ({ ...member, spec: { ...member.spec, ...change } })),
 });
 
 /** Gives each Pod the locked configuration for its next start. */
@@ -57,9 +57,9 @@ const locked = (of: Observed): Observed => {
   };
   return {
     ...of,
-    members: of.members.map((one) => ({
-      ...one,
-      pods: one.pods.map((pod) => ({ ...pod, config: configOf(one.name, pod) })),
+    members: of.members.map((member) => ({
+      ...member,
+      pods: member.pods.map((pod) => ({ ...pod, config: configOf(member.name, pod) })),
     })),
   };
 };
@@ -143,9 +143,9 @@ const backup = { destination: { pvc: { claimName: 'backups' } } };
 /** Gives a cluster backups, and volumes that a backup tool has recreated. */
 const recreated = (of: Observed): Observed => ({
   ...withQuorum(of, { spec: { backup } }),
-  members: of.members.map((one) => ({
-    ...one,
-    volumes: one.volumes.map((volume) => ({ ...volume, clusterID: 'c1', unserved: 'recreated' })),
+  members: of.members.map((member) => ({
+    ...member,
+    volumes: member.volumes.map((volume) => ({ ...volume, clusterID: 'c1', unserved: 'recreated' })),
   })),
 });
 
@@ -401,13 +401,13 @@ const ORDER: Readonly<Record<string, Order>> = {
       );
       return {
         ...full,
-        members: full.members.map((one) => ({
-          ...one,
+        members: full.members.map((member) => ({
+          ...member,
           spec: {
-            ...one.spec,
+            ...member.spec,
             volumeClaimTemplate: { metadata: {}, spec: { resources: { requests: { storage: '1Gi' } } } },
           },
-          volumes: one.volumes.map((volume) => ({ ...volume, requested: '1Mi' })),
+          volumes: member.volumes.map((volume) => ({ ...volume, requested: '1Mi' })),
         })),
       };
     },

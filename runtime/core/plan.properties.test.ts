@@ -98,7 +98,7 @@ const withOneFactUnknown = (observed: Observed): { readonly what: string; readon
         ...observed,
         members: observed.members.with(i, {
           ...member,
-          pods: member.pods.map((one) => (one === pod ? { ...pod, etcd: unknown('timeout') } : one)),
+          pods: member.pods.map((existing) => (existing === pod ? { ...pod, etcd: unknown('timeout') } : existing)),
         }),
       },
     })),

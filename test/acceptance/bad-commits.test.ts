@@ -95,7 +95,7 @@ const loseHealthyPod = async (ns: TestNamespace) => {
     },
     { deadlineMs: THREE_MINUTES },
   );
-  const [pod] = (await podsOf(ns, 'demo')).filter((one) => isReady(one) && one.metadata.labels?.[LABELS.role]);
+  const [pod] = (await podsOf(ns, 'demo')).filter((pod) => isReady(pod) && pod.metadata.labels?.[LABELS.role]);
   if (pod !== undefined) await ns.kubectl(['delete', 'pod', pod.metadata.name, '--wait=false', '--ignore-not-found']);
 };
 

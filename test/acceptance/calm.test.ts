@@ -78,10 +78,10 @@ test(
         const written = history.events.map(({ object }) => object);
         const phases = new Set<unknown>(written.map(({ status }) => status?.phase));
         own.diagnostic(`${written.length - 1} writes with the phases ${[...phases].join(', ')}`);
-        const alarms = written.flatMap((one) =>
+        const alarms = written.flatMap((cluster) =>
           ['Degraded', 'Stalled']
-            .filter((type) => conditionOf(one, type)?.status === 'True')
-            .map((type) => formatCondition(one, type)),
+            .filter((type) => conditionOf(cluster, type)?.status === 'True')
+            .map((type) => formatCondition(cluster, type)),
         );
         assert.deepEqual(alarms, []);
         assert.equal(history.gaps(), 0);

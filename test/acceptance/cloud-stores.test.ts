@@ -42,7 +42,7 @@ for (const [name, emulator] of Object.entries(emulators)) {
   storeContract(name, async () => emulator.open());
 
   describe(name, () => {
-    const store = resources.adopt(emulator.open(), (one) => one.close());
+    const store = resources.adopt(emulator.open(), (opened) => opened.close());
 
     test('a listing has every page', async () => {
       const keys = Array.from(
@@ -95,7 +95,7 @@ for (const [name, emulator] of Object.entries(emulators)) {
     });
 
     test('a missing bucket is neither empty nor a missing object', async () => {
-      const missing = resources.adopt(emulator.open({ name: 'missing' }), (one) => one.close());
+      const missing = resources.adopt(emulator.open({ name: 'missing' }), (opened) => opened.close());
       await assert.rejects(Array.fromAsync(missing.list('')), { reason: 'BucketMissing' });
       await assert.rejects(readAll(missing.read('a')), { reason: 'BucketMissing' });
       await assert.rejects(missing.putBytes('a', Buffer.from('x')), { reason: 'BucketMissing' });

@@ -148,7 +148,7 @@ test(
     );
     assert.ok(firstDiscarded > -1_000);
     assert.ok(
-      later.every((one) => one.sentAt <= target || discarded.includes(one)),
+      later.every((write) => write.sentAt <= target || discarded.includes(write)),
       'nothing later is restored',
     );
 
@@ -189,7 +189,7 @@ test(
     const proofs = (await ns.list(allKinds.etcdsnapshots)).flatMap(({ status }) => status?.proof?.archive ?? []);
     console.log(proofs.map(({ message }) => message).join('\n'));
     assert.deepEqual(
-      new Set(proofs.map(({ result }) => result).filter((one) => one !== 'NotCompared')),
+      new Set(proofs.map(({ result }) => result).filter((result) => result !== 'NotCompared')),
       new Set(['Equal']),
     );
     await terminal.type('kubectl etcd status demo', /archive/i);

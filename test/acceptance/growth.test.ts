@@ -61,7 +61,8 @@ test(
       await pause((120_000 * MIB) / (0.4 * Math.max(firstQuota, 2 * written * MIB)));
     }
     t.diagnostic(`${written} MiB were written; the first quota was ${firstQuota / MIB} MiB`);
-    const sizes = (name: string) => volumesOf(ns, name).then((all) => all.map((one) => one.status?.capacity?.storage));
+    const sizes = (name: string) =>
+      volumesOf(ns, name).then((all) => all.map((volume) => volume.status?.capacity?.storage));
     assert.deepEqual(await sizes('demo'), ['1Gi', '1Gi', '1Gi']);
     assert.equal((await getCluster(ns, 'demo')).spec.storage?.size, '400Mi');
 
@@ -87,7 +88,7 @@ test(
       const hasThem = async (): Promise<void> => {
         const actual = (await podsOf(ns, 'demo')).map(({ status }) => status?.containerStatuses?.[0]);
         assert.deepEqual(
-          actual.map((one) => [one?.resources, one?.restartCount]),
+          actual.map((container) => [container?.resources, container?.restartCount]),
           Array(3).fill([wanted, 0]),
         );
       };

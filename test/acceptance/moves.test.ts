@@ -49,7 +49,8 @@ for (const replicas of [1, 3]) {
       const healthy = new Set(before.members.keys());
       let fewest = healthy.size;
       await using _pods = await recordHistory(ns.kube, allKinds.pods, ns, ({ type, object: { metadata, status } }) => {
-        const isReady = status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
+        const isReady =
+          status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') === true;
         const isVoter =
           type !== 'DELETED' &&
           metadata.deletionTimestamp === undefined &&

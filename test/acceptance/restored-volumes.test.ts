@@ -115,7 +115,7 @@ for (const { choice, replicas, version, advice, flags, late } of [
       await waitUntilArchived(ns);
 
       await loseNamespace(ns);
-      await Promise.all(saved.map((one) => restoreVolume(ns, one)));
+      await Promise.all(saved.map((volume) => restoreVolume(ns, volume)));
       await using writes = await writer(ns, 'demo');
       await apply();
       await condition(() => getCluster(ns, 'demo'), 'Stalled', { status: 'True', reason: 'BackupExists' }, SLOW);

@@ -67,7 +67,7 @@ const waitForRepair = async (ns: TestNamespace, member: string, pod: string): Pr
   await ready(ns, 'demo', SLOW);
   const { repairs = [] } = (await getQuorum(ns, 'demo')).status ?? {};
   assert.deepEqual(
-    repairs.map((one) => [one.member, one.cause, one.count]),
+    repairs.map((repair) => [repair.member, repair.cause, repair.count]),
     [[member, 'DataDiffers', 1]],
   );
   assert.match(await ns.kubectl(['get', 'events', '--field-selector=reason=DataDiffers']), /differs from the majority/);

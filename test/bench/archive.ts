@@ -279,7 +279,7 @@ export const benchKeys = (): Promise<Measurement[]> =>
     // In these seconds, the agent's transactions have taken revisions in between.
     const shared = seconds.filter(
       (writes) =>
-        Math.max(...writes.map((one) => one.revision)) - Math.min(...writes.map((one) => one.revision)) >
+        Math.max(...writes.map((write) => write.revision)) - Math.min(...writes.map((write) => write.revision)) >
         writes.length + 2,
     );
     return [

@@ -112,7 +112,7 @@ const timeBootstrap = (storage: EtcdCluster['spec']['storage']): Promise<number>
 
 /** Prints each run with `decimals` places, and returns their median. */
 export const summarize = (what: string, seconds: readonly number[], budget?: number, decimals = 1): Measurement => {
-  console.log(`${what}: ${seconds.map((one) => one.toFixed(decimals)).join(', ')} s`);
+  console.log(`${what}: ${seconds.map((duration) => duration.toFixed(decimals)).join(', ')} s`);
   return {
     what: `${what}, median of ${seconds.length}`,
     value: median(seconds),
@@ -162,7 +162,7 @@ const untilListed = async (
     while (!listed && performance.now() - startedAt < TIMEOUT_MS) {
       const members = await fetchMemberList(ns, pod, 500).catch(() => []);
       const right = members.length === voters && members.every(({ isLearner }) => !isLearner);
-      if (right && isRight(members.map(({ name: one }) => one))) {
+      if (right && isRight(members.map(({ name: memberName }) => memberName))) {
         listed = true;
         return (performance.now() - startedAt) / 1000;
       }

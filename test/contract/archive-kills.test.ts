@@ -34,7 +34,7 @@ test(`random kills leave no unreported gap, seed ${SEED}`, async (t) => {
       if (revision !== undefined) acknowledged.push({ key, revision: Number(revision), time: Date.now() });
       if (count % 10 === 0)
         archiver.report().then(
-          (one) => reports.push(one),
+          (report) => reports.push(report),
           () => undefined,
         );
       await pause(10);

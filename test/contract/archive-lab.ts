@@ -76,7 +76,7 @@ export const openArchiveLab = async ({
       /** For the requests that the operator never sends. */
       etcd3: connections.adopt(
         new Etcd3({ hosts: place.clientURL, grpcOptions: { 'grpc.max_receive_message_length': -1 } }),
-        (one) => one.close(),
+        (client) => client.close(),
       ),
       process: await bench.start(version, place.name, config),
       restart: async (): Promise<void> => {
@@ -96,7 +96,7 @@ export const openArchiveLab = async ({
   await bench.write(randomBytes(32).toString('base64'), 'keys', 'key');
   const keys = await loadKeys(bench.path('keys'));
   const bucket = await s3.bucket('backups');
-  const store = setup.adopt(createS3Store(bucket), (one) => one.close());
+  const store = setup.adopt(createS3Store(bucket), (opened) => opened.close());
   const location = {
     kind: 's3',
     endpoint: bucket.endpoint,

@@ -133,7 +133,7 @@ describe('the archiver', { concurrency: 3 }, () => {
     let archiver = await lab.startArchiver(settings);
     const diverged = (pattern: RegExp) =>
       archiver.until(({ problems }) =>
-        problems.some((one) => one.reason === 'ArchiveDiverged' && pattern.test(one.message)),
+        problems.some((problem) => problem.reason === 'ArchiveDiverged' && pattern.test(problem.message)),
       );
     await diverged(/is at revision 1/);
     await member.client.put('a', 'other');
@@ -165,11 +165,11 @@ describe('the archiver', { concurrency: 3 }, () => {
         const { objects: first } = await lab.archive.list();
         await eventually(async () => {
           const { objects } = await lab.archive.list();
-          assert.ok(!objects.some(({ name }) => first.some((one) => one.name === name)));
+          assert.ok(!objects.some(({ name }) => first.some((object) => object.name === name)));
         }, 60_000);
       }
       await eventually(async () =>
-        assert.ok((await lab.archive.list()).objects.some((one) => firstRevision(one) < lastRevision(one))),
+        assert.ok((await lab.archive.list()).objects.some((object) => firstRevision(object) < lastRevision(object))),
       );
       await earlier.stop('SIGTERM');
       await rollBack();

@@ -198,7 +198,7 @@ for (const version of memberEtcdVersions) {
       await using bench = await EtcdWorkbench.open();
       const all = [
         ...Object.entries(ACCEPTED),
-        ...Object.entries(REJECTED).map(([name, [one]]) => [name, one] as const),
+        ...Object.entries(REJECTED).map(([name, [bundle]]) => [name, bundle] as const),
       ];
       const { url, etcd } = await start(bench, version, all.map(([, { ca }]) => ca).join(''));
       await etcd.waitForLine(/serving client traffic/);

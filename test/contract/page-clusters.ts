@@ -220,7 +220,7 @@ export const loseMember = ({ state }: FakeKube, member: string): void => {
   for (const { metadata } of state.list(resources.pods, 'team-a')) {
     if (metadata.labels?.[LABELS.member] !== member) continue;
     state.change(resources.pods, { name: metadata.name, namespace: 'team-a' }, ({ status }) => {
-      for (const one of status?.conditions ?? []) one.status = 'False';
+      for (const condition of status?.conditions ?? []) condition.status = 'False';
     });
   }
 };

@@ -76,7 +76,9 @@ const runRestoreTest = async (
       .replace('/opt/etcd-operator/lib/agent.mjs', join(root, 'runtime/agent/main.ts'));
   const { initContainers = [], containers = [] } = job.spec?.template.spec ?? {};
   const commandOf = (name: string): string[] =>
-    ([...initContainers, ...containers].find((one: Container) => one.name === name)?.command ?? []).map(localize);
+    ([...initContainers, ...containers].find((container: Container) => container.name === name)?.command ?? []).map(
+      localize,
+    );
 
   const [etcdutl = '', ...restore] = commandOf(RESTORE);
   const restored = await run(etcdutl, restore, {});

@@ -68,7 +68,7 @@ const upload = async (bytes: Uint8Array, options?: Parameters<typeof open>[0], s
 };
 const storedState = async (key: string) => {
   const { keys, uploads } = await s3.contents(bucket);
-  return { whole: keys.includes(key), parts: uploads.filter((one) => one === key).length };
+  return { whole: keys.includes(key), parts: uploads.filter((upload) => upload === key).length };
 };
 
 describe('an upload with faults', () => {

@@ -48,12 +48,16 @@ for (const version of etcdVersionCases) {
     const old = [place('demo-0-aaaaa', 0), place('demo-1-bbbbb', 3), place(survivor, 6)];
     const initialCluster = old.map(({ name, peerURL }) => ({ name, peerURL }));
     const running = await Promise.all(
-      old.map((one) =>
+      old.map((member) =>
         bench.start(
           version,
-          one.name,
+          member.name,
           etcdConfigFile(
-            buildConfig(version, one, bench.path('old', one.name), { initialCluster, state: 'new', token: 'lost' }),
+            buildConfig(version, member, bench.path('old', member.name), {
+              initialCluster,
+              state: 'new',
+              token: 'lost',
+            }),
           ),
         ),
       ),

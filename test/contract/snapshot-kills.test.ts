@@ -86,7 +86,7 @@ const verifiedSnapshotKeys = async (): Promise<string[]> => {
   }
 };
 const partsOf = async (key: string): Promise<number> =>
-  (await s3.contents(bucket)).uploads.filter((one) => one === key).length;
+  (await s3.contents(bucket)).uploads.filter((upload) => upload === key).length;
 /** Takes a snapshot without any fault. */
 const snapshotWithoutFaults = async (name: string, change: Partial<Order> = {}): Promise<AgentExit> => {
   proxy.rule = () => undefined;

@@ -97,8 +97,8 @@ export const storeContract = (name: string, open: () => Promise<SnapshotStore>):
 
     test('list returns exactly the objects under the prefix, excluding removed ones', async () => {
       const store = await open();
-      for (const one of ['list/a/1.db', 'list/a/2.db', 'list/b/1.db']) {
-        await store.put(key(one), inChunks(Buffer.from(one)), { owner: 'a' });
+      for (const name of ['list/a/1.db', 'list/a/2.db', 'list/b/1.db']) {
+        await store.put(key(name), inChunks(Buffer.from(name)), { owner: 'a' });
       }
       const listed = async (prefix: string): Promise<string[]> =>
         (await Array.fromAsync(store.list(key(prefix)))).map((object) => object.key.slice(basePrefix.length)).sort();

@@ -267,7 +267,10 @@ export const createHarness = ({
   const externalURLs: string[] = [];
 
   const membership = async (): Promise<EtcdMembership | undefined> => {
-    for (const url of [...running(), ...externalURLs.filter((one) => etcd.process(one)?.running === true)]) {
+    for (const url of [
+      ...running(),
+      ...externalURLs.filter((externalURL) => etcd.process(externalURL)?.running === true),
+    ]) {
       const found = await etcd.clients
         .dial(at(url))
         .memberList({ linearizable: true })
@@ -344,7 +347,7 @@ export const createHarness = ({
       served.set(uid, before);
       if (before !== status.clusterId) violations.push(`clients of cluster ${before} are sent to ${status.clusterId}`);
     }
-    const ownerUIDs = [...withLeader].map((one) => one.split(' ')[0]);
+    const ownerUIDs = [...withLeader].map((ownerAndCluster) => ownerAndCluster.split(' ')[0]);
     if (new Set(ownerUIDs).size < ownerUIDs.length)
       violations.push(`two clusters are running under one EtcdCluster: ${[...withLeader].join(', ')}`);
     violations.push(...findUntrustedCertificates(list(resources.pods), kubelet));

@@ -23,7 +23,7 @@ const start = async (t: TestContext, storage: object = {}): Promise<Harness> => 
 };
 
 const reasonIfTrue = ({ quorum }: Harness, type: string) =>
-  quorum?.status?.conditions?.find((one) => one.type === type && one.status === 'True')?.reason;
+  quorum?.status?.conditions?.find((condition) => condition.type === type && condition.status === 'True')?.reason;
 
 const assertHealthy = async (harness: Harness): Promise<void> => {
   await harness.advance(120_000);

@@ -10,7 +10,10 @@ import { authOn, deleteSecret, setRootPassword } from './security/auth-scenarios
 import { fullTls, putCertificates, putTlsSecret, server } from './security/tls-secrets.ts';
 
 const untilReported = (harness: Harness, reason: string) =>
-  harness.until(({ quorum }) => quorum?.status?.conditions?.some((one) => one.reason === reason) === true, reason);
+  harness.until(
+    ({ quorum }) => quorum?.status?.conditions?.some((condition) => condition.reason === reason) === true,
+    reason,
+  );
 
 test('a new cluster does not start while the name for the copy of its root password is taken', async (t) => {
   const harness = createHarness();

@@ -30,7 +30,7 @@ export const readExample = async (file: string, replace: Readonly<Record<string,
   return {
     objects,
     find: <T>(kind: string, name?: string): T =>
-      (objects.find((one) => one.kind === kind && (name === undefined || one.metadata?.name === name)) ??
+      (objects.find((object) => object.kind === kind && (name === undefined || object.metadata?.name === name)) ??
         assert.fail(`${file} has no ${kind} ${name ?? ''}`)) as T,
   };
 };

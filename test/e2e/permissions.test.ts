@@ -50,14 +50,14 @@ describe("the controller's ServiceAccount", () => {
     const { cluster } = await connected();
     const all = await sentRequests(cluster);
     assert.ok(all.includes('watch pods'), `the controller is running: ${all.join(', ')}`);
-    for (const one of all) {
-      const [verb = '', resource = ''] = one.split(' ');
+    for (const request of all) {
+      const [verb = '', resource = ''] = request.split(' ');
       // The Lease permission is limited to one namespace and, except for `create`, to one name. Older operators' Leases
       // may be listed.
       const [old = ''] = OLD_OPERATOR_LEASES;
       const name = verb === 'list' ? old : runtimeName;
       const lease = { namespace: systemNamespace, ...(verb === 'create' ? {} : { name }) };
-      assert.ok(await canI(cluster, verb, resource, resource === 'leases' ? lease : undefined), `may ${one}`);
+      assert.ok(await canI(cluster, verb, resource, resource === 'leases' ? lease : undefined), `may ${request}`);
     }
   });
 

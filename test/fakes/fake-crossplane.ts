@@ -147,14 +147,14 @@ export const createFakeCrossplane = (
       if (name !== undefined) observed.set(name, object);
     }
     const { desired, conditions } = run(composite, observed);
-    const wanted = Object.entries(desired.resources ?? {}).map(([name, one]) => ({
+    const wanted = Object.entries(desired.resources ?? {}).map(([name, composed]) => ({
       name,
-      object: one.resource as Obj,
-      ready: one.ready === 'True',
+      object: composed.resource as Obj,
+      ready: composed.ready === 'True',
     }));
 
     for (const [name, object] of observed) {
-      if (wanted.some((one) => one.name === name)) continue;
+      if (wanted.some((composed) => composed.name === name)) continue;
       const at = { resource: resourceOf(object), namespace: etcdCluster.namespace, name: object.metadata.name };
       const manager = 'crossplane';
       store.write(at, { kind: 'merge', manager, body: { metadata: { labels: { [COMPOSITE]: null } } } });
@@ -231,7 +231,7 @@ export const createFakeCrossplane = (
       return;
     }
     const before = (((composite.status as JsonObject | undefined)?.conditions ?? []) as unknown as Condition[]).map(
-      (one) => one as Condition & { lastTransitionTime: string },
+      (condition) => condition as Condition & { lastTransitionTime: string },
     );
     const projected = (desired.composite?.resource as { status?: JsonObject } | undefined)?.status ?? {};
     const ready = desired.composite?.ready === 'True';

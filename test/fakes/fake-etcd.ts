@@ -325,7 +325,8 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     const complete = running.length === members.size;
     if (downgradeTo !== undefined) {
       cluster.minor = Math.min(cluster.minor, minor(downgradeTo));
-      if (complete && running.every((one) => one <= minor(downgradeTo))) commit(cluster, { downgradeTo: undefined });
+      if (complete && running.every((runningMinor) => runningMinor <= minor(downgradeTo)))
+        commit(cluster, { downgradeTo: undefined });
     } else if (complete) cluster.minor = Math.min(...running);
   };
 
@@ -1116,10 +1117,10 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
           }
           const compactRevision = cluster.committed.compacted;
           commit(cluster, { compacted: revision });
-          for (const one of processesOf(cluster)) {
-            if (one.data === undefined || one.data.applied.revision < revision) continue;
-            const stored = { hash: hash(one.data, revision), compactRevision, hashRevision: revision };
-            compactionHashes.set(one, [...(compactionHashes.get(one) ?? []), stored].slice(-10));
+          for (const etcdProcess of processesOf(cluster)) {
+            if (etcdProcess.data === undefined || etcdProcess.data.applied.revision < revision) continue;
+            const stored = { hash: hash(etcdProcess.data, revision), compactRevision, hashRevision: revision };
+            compactionHashes.set(etcdProcess, [...(compactionHashes.get(etcdProcess) ?? []), stored].slice(-10));
           }
         }),
 

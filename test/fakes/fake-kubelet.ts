@@ -231,7 +231,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
 
   const conditions = (pod: Stored<Pod>, values: Record<string, { status: string; message?: string }>): PodCondition[] =>
     Object.entries(values).map(([type, { status, message }]) => {
-      const old = pod.status?.conditions?.find((one) => one.type === type);
+      const old = pod.status?.conditions?.find((condition) => condition.type === type);
       return {
         type,
         status,
@@ -248,7 +248,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
         ? undefined
         : store.get({ resource: resources.persistentvolumeclaims, namespace, name: pvcName });
     const pin = pinnedNode(volume);
-    const usable = nodes.filter((one) => !lost.has(one) && node(one)?.spec?.unschedulable !== true);
+    const usable = nodes.filter((nodeName) => !lost.has(nodeName) && node(nodeName)?.spec?.unschedulable !== true);
     const why =
       unschedulable?.test(name) === true || judgePod?.(pod)?.unschedulable === true
         ? '0/3 nodes are available: 3 Insufficient memory.'
@@ -731,7 +731,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       return record.process?.clientURL ?? `http://${record.ip}:${PORTS.client}`;
     },
     presentedCertificate: (ip, port) => {
-      const record = [...records.values()].find((one) => one.ip === ip && one.process?.running === true);
+      const record = [...records.values()].find((record) => record.ip === ip && record.process?.running === true);
       const pem = record?.mounted?.get(port === PORTS.client ? CLIENT_TLS_VOLUME : PEER_TLS_VOLUME);
       if (pem === undefined) throw new TypeError(`nothing is listening at ${ip}:${port}`);
       return pem;

@@ -227,7 +227,9 @@ const MANUAL_ACTION_REASONS = new Set<string>(['QuorumLost', 'ForeignData', 'Vol
 /** Whether a condition reports the reason, since users read conditions rather than the controller's last decision. */
 const isReported = (sim: Simulation, reason: string): boolean =>
   (sim.quorum?.status.conditions ?? []).some(
-    (one) => one.reason === reason || (one.status === 'True' && (one.type === 'Degraded' || one.type === 'Stalled')),
+    (condition) =>
+      condition.reason === reason ||
+      (condition.status === 'True' && (condition.type === 'Degraded' || condition.type === 'Stalled')),
   );
 
 /** Returns the outcome of a fault-free run, or undefined if a run must not end in this state. */
@@ -269,7 +271,7 @@ const runFair = (
     const end = classifyOutcome(sim, last);
     if (end === undefined || outcomes?.includes(end) === false)
       throw new Violation(`without new faults, the run ends in ${line(last, undefined)} (${last.sketch})`);
-    for (const one of path) good.set(one, end);
+    for (const state of path) good.set(state, end);
     return end;
   };
   let idle = 0;
@@ -278,7 +280,7 @@ const runFair = (
   for (let i = 0; i < MAX_FAIR_MOVES; i += 1) {
     const known = good.get(fingerprint);
     if (known !== undefined && idle === 0) {
-      for (const one of path) good.set(one, known);
+      for (const state of path) good.set(state, known);
       return known;
     }
     // A rule that asks for a decision may keep checking whether it still needs one.

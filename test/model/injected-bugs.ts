@@ -304,7 +304,7 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
     damage: /although EtcdRestore back keeps it/,
     overrideStep: (s, decided) => {
       const volumes = s.slots.flatMap(({ lostVolumes }) =>
-        lostVolumes.map((one) => ({ ...named(one), retain: false })),
+        lostVolumes.map((volume) => ({ ...named(volume), retain: false })),
       );
       return decided.do === 'Settled' && volumes.length > 0 ? { do: 'RetireLost', volumes } : undefined;
     },

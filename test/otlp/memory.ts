@@ -22,7 +22,7 @@ export const memoryTracing = (): Tracing & { readonly traces: readonly MemoryTra
     traces,
     open: (root) => {
       const traceId = root.parent?.traceId ?? root.traceId;
-      let trace = traces.find((one) => one.traceId === traceId && one.spanId === root.spanId);
+      let trace = traces.find((trace) => trace.traceId === traceId && trace.spanId === root.spanId);
       if (trace === undefined) {
         const { spanId, name, startMs, parent, attributes } = root;
         trace = {

@@ -115,7 +115,9 @@ const list = (size: number): fc.Arbitrary<string> =>
           [
             'list',
             ...new Map(
-              [...entries, unknownMember].filter((one) => one !== null).map((one) => [/=(\w+)/.exec(one)?.[1], one]),
+              [...entries, unknownMember]
+                .filter((entry) => entry !== null)
+                .map((entry) => [/=(\w+)/.exec(entry)?.[1], entry]),
             ).values(),
             of === '' ? 'of=c1' : of,
           ].join(' '),

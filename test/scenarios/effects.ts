@@ -23,7 +23,7 @@ import { nextID, type SimEtcd, type SimMember, type SimPod, type Simulation, typ
 import { restored, storedAt } from './store.ts';
 
 export const writeMember = (sim: Simulation, uid: string, status: EtcdMemberStatus): void => {
-  const member = sim.members.find((one) => one.uid === uid);
+  const member = sim.members.find((member) => member.uid === uid);
   if (member === undefined) return;
   member.status = structuredClone(status);
   sim.writes.member[member.name] = (sim.writes.member[member.name] ?? 0) + 1;
@@ -62,14 +62,14 @@ export const postponed = (message: string): Cause => ({ reason: 'Restoring', mes
 
 /** Raises the minimum revision that the volume's member must have at its next start. */
 export const raiseFloor = (sim: Simulation, name: string): void => {
-  const volume = sim.volumes.find((one) => one.name === name);
+  const volume = sim.volumes.find((volume) => volume.name === name);
   const highest = sim.revisions[name];
   if (volume?.memberID === undefined || highest === undefined) return;
   if (volume.floor === undefined || highest > volume.floor) volume.floor = highest;
 };
 
 export const deletePod = (sim: Simulation, { uid }: ObjectName): void => {
-  const pod = sim.pods.find((one) => one.uid === uid);
+  const pod = sim.pods.find((pod) => pod.uid === uid);
   if (pod === undefined) return;
   const volume = sim.volumes.find(({ name }) => name === pod.name);
   // Kubernetes deletes such a volume as soon as its Pod is gone.
@@ -79,16 +79,16 @@ export const deletePod = (sim: Simulation, { uid }: ObjectName): void => {
 };
 
 export const deleteVolume = (sim: Simulation, { uid }: ObjectName): void => {
-  sim.early = sim.early.filter((one) => one.uid !== uid);
-  const volume = sim.volumes.find((one) => one.uid === uid);
+  sim.early = sim.early.filter((volume) => volume.uid !== uid);
+  const volume = sim.volumes.find((volume) => volume.uid === uid);
   if (volume === undefined) return;
   assertDataDeletable(sim, volume, `volume ${volume.name}`);
   volume.deleting = true;
 };
 
 export const retainVolume = (sim: Simulation, { uid }: ObjectName, { until, of }: Partial<Retention> = {}): void => {
-  sim.retained.push(...sim.volumes.filter((one) => one.uid === uid).map((volume) => ({ ...volume, until, of })));
-  sim.volumes = sim.volumes.filter((one) => one.uid !== uid);
+  sim.retained.push(...sim.volumes.filter((volume) => volume.uid === uid).map((volume) => ({ ...volume, until, of })));
+  sim.volumes = sim.volumes.filter((volume) => volume.uid !== uid);
 };
 
 export const newVolume = (
@@ -168,8 +168,8 @@ export function* bringUp(
     member.hasFinalizer = true;
     member.recordedPod = name;
     member.firstClusterUID = clusterUID ?? member.firstClusterUID;
-    sim.volumes.push(...sim.early.filter((one) => one.name === name));
-    sim.early = sim.early.filter((one) => one.name !== name);
+    sim.volumes.push(...sim.early.filter((volume) => volume.name === name));
+    sim.early = sim.early.filter((volume) => volume.name !== name);
     yield;
   }
   const memory = member.shape.medium === 'Memory';
@@ -185,7 +185,7 @@ export function* bringUp(
   }
   if (!sim.pods.some((pod) => pod.name === name)) {
     const pod = newPod(sim, decision, member, placement.incarnation, placement.config);
-    const volume = sim.volumes.find((one) => one.name === name);
+    const volume = sim.volumes.find((volume) => volume.name === name);
     pod.node = volume?.node ?? sim.forcedNode ?? chooseNode(decision.clusterState, member.name, sim.nodes, sim.pods);
     if (volume !== undefined) volume.node = pod.node;
     if (placement.fill !== undefined) {
@@ -215,12 +215,12 @@ export function* seedVolume(
   member.recordedPod = memory ? undefined : incarnationName(member.name, beside ?? step.incarnation);
   yield;
   if (sim.podRejection !== undefined) return { reason: 'PodRefused', message: sim.podRejection };
-  if (!memory && !sim.volumes.some((one) => one.name === name)) {
+  if (!memory && !sim.volumes.some((volume) => volume.name === name)) {
     sim.volumes.push(newVolume(sim, decision, member, step.incarnation));
     yield;
   }
   const pod = seedPodName(member.name, step.incarnation);
-  if (sim.pods.some((one) => one.name === pod)) return undefined;
+  if (sim.pods.some((existing) => existing.name === pod)) return undefined;
   sim.pods.push({
     ...newPod(sim, decision, member, '', ''),
     name: pod,

@@ -88,7 +88,7 @@ const FAULTS: readonly {
     inject: ({ w: sim, roll: random }) => {
       const member = pick(random, sim.members);
       if (member?.hasFinalizer === true) member.deleting = true;
-      else if (member !== undefined) sim.members = sim.members.filter((one) => one !== member);
+      else if (member !== undefined) sim.members = sim.members.filter((other) => other !== member);
     },
   },
   {

@@ -74,7 +74,7 @@ export const assertSafeState = (sim: Simulation): void => {
   const serving = new Set(sim.served.filter((id) => !sim.abandoned.includes(id)));
   if (serving.size > 1) throw new Violation(`two clusters accepted writes: ${sim.served.join(', ')}`);
   for (const id of sim.abandoned) {
-    const etcd = sim.etcd.find((one) => one.id === id);
+    const etcd = sim.etcd.find((entry) => entry.id === id);
     if (etcd !== undefined && serving.size > 0 && runningMembers(sim, etcd).length > 0) {
       throw new Violation(`a member of ${id} is running alongside the cluster that replaced it`);
     }
@@ -142,7 +142,7 @@ export const assertArchiveClosed = (sim: Simulation): void => {
 
 /** Throws if the deletion of an EtcdCluster takes a member's data with it although the spec retains the volumes. */
 export const assertNotRetained = (sim: Simulation, { name, member, memberID, disk, deleting }: SimVolume): void => {
-  const { retention, retainFor } = sim.members.find((one) => one.name === member)?.shape ?? {};
+  const { retention, retainFor } = sim.members.find((simulated) => simulated.name === member)?.shape ?? {};
   if (sim.namespaceTerminating || deleting || (retention !== 'Retain' && retainFor === undefined)) return;
   const etcd = sim.etcd.find(({ id, served }) => id === disk?.clusterID && served && !sim.abandoned.includes(id));
   if (etcd?.members.some(({ id }) => id === memberID) === true)

@@ -17,7 +17,7 @@ export const chooseNode = (
   nodes: readonly string[],
   pods: readonly Placed[],
 ): string | undefined => {
-  const member = s.observed.members.find((one) => one.name === name);
+  const member = s.observed.members.find((member) => member.name === name);
   if (member === undefined) return nodes[0];
   const template = { metadata: {}, spec: { containers: [], topologySpreadConstraints: SPREAD } };
   const { spec } = joiningSpec(s, { ...member, spec: { ...member.spec, template } }).template;

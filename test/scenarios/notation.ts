@@ -157,7 +157,7 @@ const PENDING = { locked: '<locked>', new: '<new>', joining: '<joining>', edited
 const withConfigs = (observed: Observed): Observed => {
   const clusterState = classify(observed);
   const written = (member: ObservedMember, pod: ObservedPod): string | undefined => {
-    const slot = clusterState.slots.find((one) => one.member.name === member.name);
+    const slot = clusterState.slots.find((slot) => slot.member.name === member.name);
     if (slot === undefined || pod.config === undefined) return undefined;
     switch (pod.config) {
       case PENDING.locked:

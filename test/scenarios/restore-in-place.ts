@@ -18,7 +18,7 @@ import { observedArchive } from './store.ts';
 
 /** `from` is the name of a snapshot, or `archive`. The user confirms the cluster ID that the status shows. */
 export const requestRestore = (sim: Simulation, name: string, from: string): void => {
-  if (sim.restores.some((one) => one.name === name)) return;
+  if (sim.restores.some((restore) => restore.name === name)) return;
   const clusterID = sim.quorum?.status.clusterID ?? '';
   sim.restores.push({ name, uid: nextID(sim, 'restore'), createdAt: sim.now, phase: undefined, clusterID, from });
 };
@@ -50,7 +50,7 @@ export const turnRestores = (sim: Simulation): void => {
   }
 };
 
-const isRequested = (sim: Simulation, uid: string): boolean => sim.restores.some((one) => one.uid === uid);
+const isRequested = (sim: Simulation, uid: string): boolean => sim.restores.some((restore) => restore.uid === uid);
 const timestamp = (sim: Simulation): string => new Date(sim.now).toISOString();
 
 const withPastRestore = (
@@ -74,8 +74,8 @@ const withPastRestore = (
 ];
 
 const pointMemberAt = (sim: Simulation, { clusterState }: Decision, name: string, incarnation: string): void => {
-  const { uid } = clusterState.observed.members.find((one) => one.name === name) ?? {};
-  const member = sim.members.find((one) => one.uid === uid);
+  const { uid } = clusterState.observed.members.find((member) => member.name === name) ?? {};
+  const member = sim.members.find((member) => member.uid === uid);
   if (member !== undefined) member.recordedPod = incarnationName(name, incarnation);
 };
 
@@ -225,7 +225,7 @@ export function* executeRestoreStep(
     case 'StopReplaced':
       for (const { name, uid } of step.pods) {
         raiseFloor(sim, name);
-        const pod = sim.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((pod) => pod.uid === uid);
         if (pod !== undefined) pod.deleting = true;
         yield;
       }

@@ -392,7 +392,7 @@ export const runCommand = (sim: Simulation, directive: string): string => {
       const edited = sim.etcdCluster !== undefined;
       applyCluster(sim, Number(fields.get('replicas') ?? sim.etcdCluster?.replicas ?? 3), parseShape(fields));
       if (sim.etcdCluster !== undefined && fields.has('backup')) {
-        const ifExists = (['Restore', 'Wait', 'Ignore'] as const).find((one) => one === fields.get('backup'));
+        const ifExists = (['Restore', 'Wait', 'Ignore'] as const).find((choice) => choice === fields.get('backup'));
         sim.etcdCluster.backup = { destination: { pvc: { claimName: 'backups' } }, ...omitUndefined({ ifExists }) };
       }
       // Crossplane applies an edit immediately, because the scenarios do not test its latency.
@@ -650,7 +650,7 @@ const deleteObject = (sim: Simulation, what: string, which: string): string => {
       return 'ok';
     case 'member': {
       const member = sim.members.find(({ name }) => name === which);
-      if (member?.hasFinalizer === false) sim.members = sim.members.filter((one) => one !== member);
+      if (member?.hasFinalizer === false) sim.members = sim.members.filter((other) => other !== member);
       return member?.hasFinalizer === false ? 'ok' : markDeleted(member);
     }
     case 'pod':

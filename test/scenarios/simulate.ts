@@ -300,7 +300,7 @@ const fillVolume = (sim: Simulation, pod: SimPod, seed: NonNullable<SimPod['seed
     return;
   }
   const lost = from.clusterID;
-  const busy = sim.pods.find((one) => isRunning(one) && one.seed === undefined && diskOf(sim, one)?.clusterID === lost);
+  const busy = sim.pods.find((pod) => isRunning(pod) && pod.seed === undefined && diskOf(sim, pod)?.clusterID === lost);
   if (busy !== undefined && stored === undefined)
     throw new Violation(`${busy.name} of the lost cluster is running while a new cluster is seeded from it`);
   // With in-memory storage this Pod only verifies the snapshot, and the member's own Pod restores it again.
@@ -340,7 +340,7 @@ export const turnKubelet = (sim: Simulation): void => {
 
 const removeMemberObject = (sim: Simulation, member: SimMember): void => {
   if (member.hasFinalizer) member.deleting = true;
-  else sim.members = sim.members.filter((one) => one !== member);
+  else sim.members = sim.members.filter((other) => other !== member);
 };
 
 /** Simulates garbage collection, the namespace controller and foreground deletion of the EtcdCluster. */
@@ -461,7 +461,7 @@ export const turnCrossplane = (sim: Simulation): void => {
   );
   for (const ordinal of wanted) {
     const name = memberName(CLUSTER, ordinal);
-    const member = sim.members.find((one) => one.name === name);
+    const member = sim.members.find((member) => member.name === name);
     if (member === undefined) {
       sim.members.push({
         name,
@@ -769,7 +769,7 @@ const observedContext = (sim: Simulation): Observed => {
     snapshots: sim.stored.map(observedSnapshot),
     ...omitUndefined({ archive: observedArchive(sim) }),
     ...(sim.quorum?.spec.backup === undefined ? {} : { searchPods: known(sim.searchPods.map(observedSearchPod)) }),
-    ...(sim.restores.length === 0 ? {} : { restores: sim.restores.map((one) => observedRestore(sim, one)) }),
+    ...(sim.restores.length === 0 ? {} : { restores: sim.restores.map((restore) => observedRestore(sim, restore)) }),
     ...lastSeenIn(sim),
   };
 };
@@ -889,7 +889,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       }
       for (const member of sim.members) {
         if (member.deleting) continue;
-        const slot = clusterState.slots.find((one) => one.member.uid === member.uid);
+        const slot = clusterState.slots.find((slot) => slot.member.uid === member.uid);
         if (!member.hasFinalizer) {
           if (slot?.incarnation === undefined || !hasPodOrVolume(slot)) continue;
           member.recordedPod = incarnationName(member.name, slot.incarnation);
@@ -905,14 +905,14 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       return undefined;
     case 'Configure':
       for (const { uid, config } of step.pods) {
-        const pod = sim.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((pod) => pod.uid === uid);
         if (pod !== undefined) pod.config = config;
         yield;
       }
       return undefined;
     case 'OpenToClients':
       for (const { uid, container, clusterID, memberID, revision, volume: name } of step.pods) {
-        const volume = sim.volumes.find((one) => one.name === name);
+        const volume = sim.volumes.find((volume) => volume.name === name);
         if (volume !== undefined) {
           volume.clusterID = clusterID;
           volume.memberID = memberID;
@@ -920,7 +920,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
           volume.floor = volume.floor !== undefined && volume.floor > revision ? volume.floor : revision;
           yield;
         }
-        const pod = sim.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((pod) => pod.uid === uid);
         if (pod !== undefined) {
           pod.voterRole = true;
           pod.verified = container;
@@ -930,7 +930,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       return undefined;
     case 'CloseToClients':
       for (const { uid } of step.pods) {
-        const pod = sim.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((pod) => pod.uid === uid);
         if (pod !== undefined) {
           pod.voterRole = false;
           pod.verified = undefined;
@@ -1103,7 +1103,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       if (step.pods.some(({ labels }) => hasRejectedLabel(labels)))
         return { reason: 'WriteRefused', message: REJECTED_LABEL };
       for (const { uid, annotations, labels } of [...step.pods, ...step.volumes]) {
-        const object = [...sim.pods, ...sim.volumes].find((one) => one.uid === uid);
+        const object = [...sim.pods, ...sim.volumes].find((object) => object.uid === uid);
         const member = labels[LABELS.member];
         if (object !== undefined && typeof member === 'string') object.member = member;
         if (Object.keys(annotations).length === 0) continue;
@@ -1133,7 +1133,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
     }
     case 'Fence':
       for (const { uid } of step.pods) {
-        const pod = sim.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((pod) => pod.uid === uid);
         if (pod !== undefined) pod.deleting = true;
         yield;
       }
@@ -1168,7 +1168,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
     }
     case 'AbandonRecovery': {
       for (const { uid } of step.pods) {
-        const pod = sim.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((pod) => pod.uid === uid);
         if (pod !== undefined) pod.deleting = true;
         yield;
       }
@@ -1228,7 +1228,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
         yield;
       }
       for (const { uid } of step.pods) {
-        const pod = sim.pods.find((one) => one.uid === uid);
+        const pod = sim.pods.find((pod) => pod.uid === uid);
         if (pod !== undefined) pod.deleting = true;
         yield;
       }
@@ -1245,9 +1245,11 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       return undefined;
     }
     case 'RetireLost': {
-      const replaced = sim.volumes.filter((one) => step.volumes.some(({ uid }) => uid === one.uid));
+      const replaced = sim.volumes.filter((volume) => step.volumes.some(({ uid }) => uid === volume.uid));
       // Only a stale cache can have missed such an EtcdRestore, and the controller reads them again.
-      const missed = sim.restores.filter(({ uid }) => !clusterState.observed.restores?.some((one) => one.uid === uid));
+      const missed = sim.restores.filter(
+        ({ uid }) => !clusterState.observed.restores?.some((restore) => restore.uid === uid),
+      );
       if (missed.some(({ clusterID }) => replaced.some((volume) => volume.clusterID === clusterID)))
         return postponed('an EtcdRestore still refers to the replaced volumes');
       for (const volume of step.volumes) {
@@ -1279,7 +1281,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
     case 'TakeBack':
       for (const member of sim.members) {
         const volume = sim.retained.find(
-          (one) => one.member === member.name && step.volumes.some(({ uid }) => uid === one.uid),
+          (volume) => volume.member === member.name && step.volumes.some(({ uid }) => uid === volume.uid),
         );
         if (volume === undefined || member.deleting) continue;
         Object.assign(member, {
@@ -1291,10 +1293,10 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       }
       for (const { uid } of step.volumes) {
         const clusterUID = sim.quorum?.status.clusterUID;
-        for (const { until: _, of: __, ...volume } of sim.retained.filter((one) => one.uid === uid)) {
+        for (const { until: _, of: __, ...volume } of sim.retained.filter((retained) => retained.uid === uid)) {
           sim.volumes.push({ ...volume, clusterUID });
         }
-        sim.retained = sim.retained.filter((one) => one.uid !== uid);
+        sim.retained = sim.retained.filter((volume) => volume.uid !== uid);
         yield;
       }
       changeQuorum(sim, decision, { phase: 'Resuming', returning: undefined });
@@ -1307,10 +1309,10 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
     }
     case 'LetGo':
       for (const { uid } of step.members) {
-        const member = sim.members.find((one) => one.uid === uid);
+        const member = sim.members.find((member) => member.uid === uid);
         if (member === undefined) continue;
         member.hasFinalizer = false;
-        if (member.deleting) sim.members = sim.members.filter((one) => one !== member);
+        if (member.deleting) sim.members = sim.members.filter((other) => other !== member);
         yield;
       }
       return undefined;
@@ -1320,7 +1322,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
         yield;
       }
       for (const { uid, retain } of step.volumes) {
-        const volume = sim.volumes.find((one) => one.uid === uid);
+        const volume = sim.volumes.find((volume) => volume.uid === uid);
         if (volume !== undefined && retain !== undefined) retainVolume(sim, volume, retain);
         else if (volume !== undefined) {
           if (step.of === 'cluster') assertNotRetained(sim, volume);
@@ -1330,11 +1332,11 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       }
       if (step.budget !== undefined) sim.budget = undefined;
       for (const { uid, behind } of step.release) {
-        const member = sim.members.find((one) => one.uid === uid);
+        const member = sim.members.find((member) => member.uid === uid);
         const left = [...sim.pods, ...sim.volumes].filter((object) => object.member === member?.name);
         if (member === undefined || !left.every((object) => object.deleting && behind.includes(object.uid))) continue;
         member.hasFinalizer = false;
-        if (member.deleting) sim.members = sim.members.filter((one) => one !== member);
+        if (member.deleting) sim.members = sim.members.filter((other) => other !== member);
         yield;
       }
       return undefined;

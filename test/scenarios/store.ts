@@ -55,7 +55,7 @@ export const storedAt = (sim: Simulation, uri: string): Source | undefined =>
     ? STORED_DISK
     : sim.archived !== undefined && uri.endsWith('_archive')
       ? observedSnapshot(sim.archived)
-      : sim.stored.map(observedSnapshot).find((one) => one.uri === uri);
+      : sim.stored.map(observedSnapshot).find((snapshot) => snapshot.uri === uri);
 
 export type Source = { readonly clusterID: string | undefined; readonly revision: bigint };
 

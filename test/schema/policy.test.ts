@@ -281,18 +281,18 @@ describe('the function and the API server agree', () => {
       });
       const others = ['/default/a/', 'default2/a', 'default/../a'].map((path) => at(path));
       // The first is refused, because each kind has its own admission policy to wait for.
-      for (const [index, one] of [
+      for (const [index, destination] of [
         at('other/a'),
         at('default/a'),
         at('default/a', 'https://x/y'),
         ...others,
       ].entries()) {
         for (const [kind, spec] of [
-          ['EtcdCluster', { version: '3.6.16', backup: { destination: one } }],
-          ['EtcdCluster', { version: '3.6.16', bootstrap: { restore: { source: one } } }],
-          ['EtcdSnapshot', { clusterRef, destination: one }],
-          ['EtcdSnapshotSchedule', { clusterRef, schedule: '0 * * * *', destination: one }],
-          ['EtcdRestore', { clusterRef, source: one, clusterID: 'abc', acceptDataLoss: true }],
+          ['EtcdCluster', { version: '3.6.16', backup: { destination } }],
+          ['EtcdCluster', { version: '3.6.16', bootstrap: { restore: { source: destination } } }],
+          ['EtcdSnapshot', { clusterRef, destination }],
+          ['EtcdSnapshotSchedule', { clusterRef, schedule: '0 * * * *', destination }],
+          ['EtcdRestore', { clusterRef, source: destination, clusterID: 'abc', acceptDataLoss: true }],
         ] as const) {
           const create = () => dryRunCreate({ ...etcdCluster({}), kind, spec }, `${kind.toLowerCase()}s`);
           const isRefused = async (): Promise<void> => assert.match((await create()).body.message, /store location/);

@@ -55,7 +55,7 @@ describe('a soak', () => {
     if (soak.optIn) continue;
     test(`${name} runs a case by name, and starts with the same case for the same seed`, async () => {
       const first = async (): Promise<string | undefined> => {
-        for await (const one of soak.cases(3, 1)) return one;
+        for await (const name of soak.cases(3, 1)) return name;
         return undefined;
       };
       const one = await first();

@@ -35,7 +35,7 @@ const parseCaseName = <T extends string>(
   known: readonly T[],
 ): { readonly what: T; readonly rest: string } => {
   const [head, ...rest] = name.split(SEPARATOR);
-  const what = known.find((one) => one === head);
+  const what = known.find((knownName) => knownName === head);
   if (what === undefined) throw new Error(`no such case: ${name}`);
   return { what, rest: rest.join(SEPARATOR) };
 };
@@ -103,7 +103,7 @@ const deaths: Soak = {
   run: async (name) => {
     const { story: scenario, baseline } = findScenario(name);
     const { finalState: ending, writes } = await baseline;
-    const death = allCrashPoints(writes).find((one) => name === `${scenario.name}${SEPARATOR}${one}`);
+    const death = allCrashPoints(writes).find((point) => name === `${scenario.name}${SEPARATOR}${point}`);
     assert.ok(death, `the scenario has no such crash point: ${name}`);
     const { finalState: found, crashes: died } = await runScenario(scenario, new Set([death]));
     assert.deepEqual(died, [death]);
@@ -122,7 +122,7 @@ const model: Soak = {
   },
   run: async (name) => {
     const { what, rest } = parseCaseName(name, sweepNames);
-    const sweep = sweeps.find((one) => one.name === what) as Sweep;
+    const sweep = sweeps.find((sweep) => sweep.name === what) as Sweep;
     const { violation } = exploreModel(sweep, REAL_PLANNER, { states: numberIn(rest) });
     if (violation !== undefined) throw new Error(`${violation.why}\n\n${violation.scenario}`);
   },

@@ -13,7 +13,7 @@ const command = new Command('verify')
   .option('--list', 'Only print the names of the suites, as JSON')
   .parse();
 const { status, list } = command.opts<{ status?: true; list?: true }>();
-const suites = command.args.length === 0 ? all : command.args.flatMap((one) => all.filter(({ name }) => name === one));
+const suites = command.args.length === 0 ? all : command.args.flatMap((arg) => all.filter(({ name }) => name === arg));
 
 try {
   if (list) console.log(JSON.stringify(suites.map(({ name }) => name)));

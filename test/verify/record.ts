@@ -89,7 +89,7 @@ export async function summarize(
     const cell = notes.join('<br>').replaceAll('|', '\\|');
     return `| ${name} | ${result} | ${seconds} | ${attempts} | ${cell} |`;
   });
-  const passed = results.filter((one) => one?.result === 'passed').length;
+  const passed = results.filter((result) => result?.result === 'passed').length;
   const total = `${passed} of ${suites.length} suites passed on commit ${checkout.commit}`;
   return {
     table: [...HEADER, ...rows, '', total].join('\n'),

@@ -62,7 +62,7 @@ const call = (line: string, run: (args: readonly string[]) => Promise<number>, o
 
 /** Acts as the kubelet: marks the temporary etcdctl Pod as running. */
 const startPods = async (): Promise<void> => {
-  const name = (await pods()).find((one) => one.includes('etcdctl')) ?? '';
+  const name = (await pods()).find((podName) => podName.includes('etcdctl')) ?? '';
   const running = { status: { phase: 'Running', containerStatuses: [{ name: 'etcdctl', state: { running: {} } }] } };
   await fake.kube.mergePatch({ resource: resources.pods, namespace, name }, running, { subresource: 'status' });
 };

@@ -31,8 +31,8 @@ const run = async (options: object, user: User = {}, counts: object = {}) => {
   const sample = [{ outcome: 'created', key: '/a/\u001b[2Jb' }];
   const keys = { ...COUNTS, clusterID: 'c1', revision: '50', sourceRevision: '48', sample, ...counts };
   const whileWaiting = async () => {
-    for (const one of list())
-      api.store.put(resources.etcdrestores, { ...one, status: { phase: 'Complete', keyChanges: keys } } as never);
+    for (const restore of list())
+      api.store.put(resources.etcdrestores, { ...restore, status: { phase: 'Complete', keyChanges: keys } } as never);
   };
   const args = { name: 'demo', options: { at: 'latest', prefix: ["/it's/"], ...options } };
   return { ...(await runAs(api, restore, args, { whileWaiting, ...user })), specs: list().map(({ spec }) => spec) };

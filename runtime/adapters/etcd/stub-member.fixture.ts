@@ -90,7 +90,7 @@ export const field = (number: number, content: string | Uint8Array): Buffer => {
   return Buffer.concat([Buffer.from([...varint(BigInt(number * 8 + 2)), ...varint(BigInt(bytes.length))]), bytes]);
 };
 
-export const many = (count: number, one: Uint8Array): Buffer => Buffer.alloc(count * one.length, one);
+export const many = (count: number, bytes: Uint8Array): Buffer => Buffer.alloc(count * bytes.length, bytes);
 
 /** Field 1: a header with cluster 0xabc and member 0xdef. */
 export const header = Buffer.from([0x0a, 0x06, 0x08, 0xbc, 0x15, 0x10, 0xef, 0x1b]);

@@ -25,11 +25,11 @@ test('sharing never changes the JSON of either object', () => {
     '{"__proto__":{}}',
   ];
   const texts = values.map((value) => `{"field":${value}}`);
-  for (const one of texts) {
+  for (const text of texts) {
     for (const other of texts) {
-      const pair = [JSON.parse(one), JSON.parse(other)];
-      assert.equal(shareEqual(pair[0], pair[1]), one === other);
-      assert.equal(JSON.stringify(pair), `[${one},${other}]`);
+      const pair = [JSON.parse(text), JSON.parse(other)];
+      assert.equal(shareEqual(pair[0], pair[1]), text === other);
+      assert.equal(JSON.stringify(pair), `[${text},${other}]`);
     }
   }
 });

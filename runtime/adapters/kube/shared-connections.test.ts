@@ -120,8 +120,8 @@ test('a broken connection fails its watches, and the next watch gets a new conne
   await Promise.all(watches.map((watch) => watch.next()));
   assert.equal(sockets.length, 1);
   for (const socket of sockets) socket.resetAndDestroy();
-  for (const one of watches) {
-    await assert.rejects(one.next(), (error) => error instanceof KubeError && error.reason === 'Unavailable');
+  for (const watch of watches) {
+    await assert.rejects(watch.next(), (error) => error instanceof KubeError && error.reason === 'Unavailable');
   }
   const again = watchOne(t, kube, 's3');
   assert.deepEqual((await again.next()).value, { type: 'BOOKMARK', resourceVersion: '3' });

@@ -27,7 +27,7 @@ const watching = (kube: Kube, options: Partial<WatchCacheOptions<ConfigMap>> = {
   const changes: string[] = [];
   const waiters = new Set<() => void>();
   const notify = (): void => {
-    for (const one of waiters) one();
+    for (const waiter of waiters) waiter();
   };
   const cache = startWatchCache({
     kube,

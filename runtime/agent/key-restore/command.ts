@@ -44,7 +44,7 @@ const restoreKeys = async (request: KeysRequest, options: KeysOptions, progress:
   const watching = new AbortController();
   resources.defer(() => {
     watching.abort();
-    for (const one of [store, ...clients]) one.close();
+    for (const connection of [store, ...clients]) connection.close();
   });
   const readRevision = async (): Promise<number> =>
     Number((await members.read((client) => client.currentRevision())).revision);

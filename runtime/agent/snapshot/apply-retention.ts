@@ -159,14 +159,14 @@ const deleteSnapshots = async (
   const deleted: Found[] = [];
   const errors: Error[] = [];
   let noncurrentBytes = 0n;
-  for (const one of oldestFirst) {
-    const namesLength = [...deleted, one].reduce((sum, { snapshot }) => sum + snapshot.length + 3, 0);
+  for (const expired of oldestFirst) {
+    const namesLength = [...deleted, expired].reduce((sum, { snapshot }) => sum + snapshot.length + 3, 0);
     if (deleted.length === MAX_DELETIONS || namesLength > MAX_NAMES_LENGTH) break;
     try {
-      const { keptAsVersion } = await store.remove(one.key, call);
-      deleted.push(one);
-      if (keptAsVersion && one.complete) noncurrentBytes += one.sizeBytes;
-      await store.remove(manifestKey(one.key), call);
+      const { keptAsVersion } = await store.remove(expired.key, call);
+      deleted.push(expired);
+      if (keptAsVersion && expired.complete) noncurrentBytes += expired.sizeBytes;
+      await store.remove(manifestKey(expired.key), call);
     } catch (error) {
       errors.push(error instanceof Error ? error : new Error(String(error)));
       if (!isRefusal(error) || errors.length === MAX_REFUSED_DELETIONS) break;

@@ -252,7 +252,7 @@ const reconcileEnabled = async (scope: Scope, before: ArchiveStatus): Promise<Re
   const archivers = await pollArchivers(scope, before);
   const snapshots = ctx.caches.snapshots
     .byIndex(clusterKey(cluster))
-    .filter((one) => one.status?.proof?.archive !== undefined && isSameArchive(one, schedule));
+    .filter((snapshot) => snapshot.status?.proof?.archive !== undefined && isSameArchive(snapshot, schedule));
   memory.status = withTests(
     withReport(memory.status ?? before, memory.heard?.archiver, now, scope.settings.keepForMs),
     snapshots,
@@ -272,7 +272,7 @@ const reconcileEnabled = async (scope: Scope, before: ArchiveStatus): Promise<Re
     isWorthWriting(before, status, { serving, sinceWriteMs: Math.abs(now - memory.written.at) });
   return {
     status: isDue ? status : before,
-    conditions: [condition, failureCondition(status)].filter((one) => one !== undefined),
+    conditions: [condition, failureCondition(status)].filter((entry) => entry !== undefined),
     requeueAfterMs: isExpected || pods.length > 0 ? (memory.poll?.at ?? now) + POLL_MS - now : IDLE_RECHECK_MS,
     onRecorded: () => {
       if (isDue) memory.written = { at: now, state };

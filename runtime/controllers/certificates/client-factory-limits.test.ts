@@ -23,7 +23,9 @@ const dial = async (name: string, type: string, caBundle: string): Promise<numbe
   const view = { is: 'there', secret: { ...secret, metadata: { name, uid: 'u', resourceVersion: '1' } } } as SecretView;
   const secrets = {
     follow: async (_: string, __: string, names: readonly string[]) =>
-      new Map(names.map((one): [string, SecretView] => [one, one === name ? view : { is: 'absent' }])),
+      new Map(
+        names.map((secretName): [string, SecretView] => [secretName, secretName === name ? view : { is: 'absent' }]),
+      ),
     forget: () => {},
   } as unknown as NamedSecrets;
   let clients = 0;

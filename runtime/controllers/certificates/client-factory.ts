@@ -148,7 +148,7 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       if (before !== undefined && digest(before) !== digest(connection.access)) {
         // Close the clients with the old certificate, whose connections would otherwise stay open until the idle
         // timeout.
-        for (const one of connection.dialledURLs) etcd.forget(one);
+        for (const url of connection.dialledURLs) etcd.forget(url);
         connection.dialledURLs.clear();
       }
       const server = connection.certificates.find(({ role }) => role === 'server');
@@ -247,9 +247,9 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
     forget: (cluster) => {
       const key = clusterKey(cluster);
       secrets.forget(key);
-      for (const one of connections.get(key)?.dialledURLs ?? []) {
-        etcd.forget(one);
-        bundleIndexByURL.delete(one);
+      for (const url of connections.get(key)?.dialledURLs ?? []) {
+        etcd.forget(url);
+        bundleIndexByURL.delete(url);
       }
       connections.delete(key);
     },

@@ -54,7 +54,9 @@ export const observedCertificates = (
           );
     const inUse = observedInUse(views.get(inUseSecretName(cluster, PURPOSES[role])), read);
     // The CAs may be in another Secret. Record both resource versions so that a later change to either is detected.
-    const version = [view, from].map((one) => (one?.is === 'there' ? one.secret.metadata.resourceVersion : '')).join();
+    const version = [view, from]
+      .map((secretView) => (secretView?.is === 'there' ? secretView.secret.metadata.resourceVersion : ''))
+      .join();
     return { role, secretName, secret, version, inUse };
   };
   const { client, peer } = tls ?? {};

@@ -118,8 +118,8 @@ const repairCluster = async (scope: Scope, quorum: ObservedQuorum): Promise<void
     isDue(scope, secret.metadata.name) &&
     !isSupplied(secret) &&
     (repairedOwners(secret, possible) ?? certificateToRead(scope, secret)) !== undefined;
-  const outdated = watched.filter((one) => {
-    const view = ctx.secrets.get(namespace, one);
+  const outdated = watched.filter((secretName) => {
+    const view = ctx.secrets.get(namespace, secretName);
     return view.is === 'there' && needsRepair(view.secret);
   });
   if (outdated.length === 0) return;

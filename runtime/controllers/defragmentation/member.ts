@@ -73,7 +73,7 @@ export const defragmentOnRequest = async (stepCtx: StepContext, step: StepOf<'De
     progress(
       defrag,
       now,
-      members.map((one) => (isInProgress(one) ? defragmented(one, now, after) : one)),
+      members.map((entry) => (isInProgress(entry) ? defragmented(entry, now, after) : entry)),
     ),
   );
   return DONE;

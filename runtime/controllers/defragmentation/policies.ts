@@ -38,12 +38,12 @@ const observe = (ctx: DefragPolicyContext, policy: Stored<EtcdDefragPolicy>): Po
     times: ctx.timesOf(schedule, timeZone, now),
     runs: ctx.caches.defrags
       .byIndex(clusterKey({ namespace: metadata.namespace ?? '', name: spec.clusterRef.name }))
-      .filter((one) => policyOf(one)?.uid === metadata.uid && one.metadata.deletionTimestamp === undefined)
-      .map((one) => ({
-        name: one.metadata.name,
-        uid: one.metadata.uid,
-        createdAt: milliseconds(one.metadata.creationTimestamp) ?? now,
-        status: one.status ?? {},
+      .filter((defrag) => policyOf(defrag)?.uid === metadata.uid && defrag.metadata.deletionTimestamp === undefined)
+      .map((defrag) => ({
+        name: defrag.metadata.name,
+        uid: defrag.metadata.uid,
+        createdAt: milliseconds(defrag.metadata.creationTimestamp) ?? now,
+        status: defrag.status ?? {},
       })),
   };
 };

@@ -155,7 +155,7 @@ const findCompaction = async (scope: Scope, signal: AbortSignal): Promise<undefi
   if (latest === undefined) throw new Error("the leader's metrics do not include a compact revision");
   // A compaction from before a difference was found can neither confirm nor refute it.
   const seen = [progress.compacted ?? 0n, ...differingRevisions(scope)];
-  const revision = [progress.deferred ?? latest, latest].find((one) => seen.every((old) => one > old));
+  const revision = [progress.deferred ?? latest, latest].find((candidate) => seen.every((old) => candidate > old));
   if (revision === undefined || (progress.deferred === latest && !fitsIn(s, MAX_HASHED_BYTES)))
     progress.idleIndex = index;
   else progress.next = { method: 'compaction', revision, notBefore: elapsed() + LEAD_MS, attempt: 1 };

@@ -21,7 +21,7 @@ const cluster = (pods: Record<number, string>, mebibytes = 1_000): Observed => {
   );
   return {
     ...observed,
-    members: observed.members.map((one) => ({ ...one, status: { ...one.status, isVoter: true } })),
+    members: observed.members.map((member) => ({ ...member, status: { ...member.status, isVoter: true } })),
   };
 };
 
@@ -53,8 +53,8 @@ it('restores the check only once etcd has read its configuration', () => {
   const config = step.do === 'BringUp' ? step.placements[0]?.config : undefined;
   const stepWith = (pod: string): string => {
     const observed = cluster({ 2: pod });
-    const members = observed.members.map((one) =>
-      one.ordinal === 2 ? { ...one, pods: one.pods.map((own) => ({ ...own, config })) } : one,
+    const members = observed.members.map((member) =>
+      member.ordinal === 2 ? { ...member, pods: member.pods.map((own) => ({ ...own, config })) } : member,
     );
     return plan({ ...observed, members }).step.do;
   };

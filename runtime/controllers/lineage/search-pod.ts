@@ -43,7 +43,7 @@ export const observeSearchPods = async (
     clusterID === undefined
       ? quorum?.spec.backup !== undefined
       : members.some(({ volumes }) =>
-          volumes.some((one) => one.unserved === 'recreated' && one.clusterID === clusterID),
+          volumes.some((volume) => volume.unserved === 'recreated' && volume.clusterID === clusterID),
         );
   if (!maySearch) return undefined;
   // The second Pod may be left from a store that has since been removed from the spec.

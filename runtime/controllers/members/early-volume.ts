@@ -46,7 +46,7 @@ export const provisionVolumeEarly = async (stepCtx: StepContext, step: StepOf<'M
 
 /** Annotates the early volume with this name as used. Returns false if there is none. */
 export const useEarlyVolume = async (stepCtx: StepContext, name: string): Promise<boolean> => {
-  const volume = stepCtx.observed.early?.volumes.find((one) => one.name === name);
+  const volume = stepCtx.observed.early?.volumes.find((earlyVolume) => earlyVolume.name === name);
   return (
     volume !== undefined && (await patchVolume(stepCtx, volume, { annotations: { [ANNOTATIONS.madeEarly]: USED } }))
   );

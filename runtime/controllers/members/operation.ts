@@ -92,7 +92,7 @@ export const moveLeader = async (stepCtx: StepContext, step: StepOf<'MoveLeader'
 };
 
 export const removeMember = async (stepCtx: StepContext, { memberID }: StepOf<'RemoveMember'>): Promise<Outcome> => {
-  const slot = stepCtx.decision.clusterState.occupied.find((one) => one.memberID === memberID);
+  const slot = stepCtx.decision.clusterState.occupied.find((slot) => slot.memberID === memberID);
   const postponed = await divertBeforeStopping(stepCtx, slot);
   if (postponed !== undefined) return postponed;
   return callFirstAccepting(

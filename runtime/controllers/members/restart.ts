@@ -114,7 +114,7 @@ const startMember = async (stepCtx: StepContext, placement: Placement): Promise<
 
 export const bringUp = async (stepCtx: StepContext, step: StepOf<'BringUp'>): Promise<Outcome> => {
   const causes = await Promise.all(step.placements.map((placement) => startMember(stepCtx, placement)));
-  const cause = causes.find((one) => one !== undefined);
+  const cause = causes.find((cause) => cause !== undefined);
   return cause === undefined ? DONE : { was: 'refused', cause };
 };
 

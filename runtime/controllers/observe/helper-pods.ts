@@ -13,7 +13,9 @@ import { fetchLatestWarning } from './warnings.ts';
 export type OwnContainers = { readonly init: readonly string[]; readonly main: string };
 
 export const containerStatus = ({ status }: Pod, name: string): ContainerStatus | undefined =>
-  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].find((one) => one.name === name);
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].find(
+    (container) => container.name === name,
+  );
 
 export const hasTerminated = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
@@ -39,8 +41,8 @@ const hasStarted = ({ state, lastState }: ContainerStatus): boolean =>
 export const relevantContainers = ({ status }: Pod, { init, main }: OwnContainers): readonly ContainerStatus[] => {
   const isOwn = ({ name }: ContainerStatus): boolean => name === main || init.includes(name);
   const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? []).filter(isOwn)];
-  const upcoming = all.slice(all.findLastIndex((one) => isOwn(one) && hasStarted(one)) + 1);
-  return [...all.filter(isOwn), ...upcoming.filter((one) => !isOwn(one))];
+  const upcoming = all.slice(all.findLastIndex((container) => isOwn(container) && hasStarted(container)) + 1);
+  return [...all.filter(isOwn), ...upcoming.filter((container) => !isOwn(container))];
 };
 
 /** Returns the scheduler's message if the Pod is unschedulable. */

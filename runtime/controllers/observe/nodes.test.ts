@@ -69,7 +69,7 @@ describe('a node', () => {
 type Options = { nodes?: object[]; terms?: NodeSelectorTerm[] | undefined; pinned?: boolean; source?: object };
 const contextFor = (options: Options = {}) => {
   const store = fakeKubeStore();
-  for (const one of options.nodes ?? []) store.put(resources.nodes, one as Obj);
+  for (const node of options.nodes ?? []) store.put(resources.nodes, node as Obj);
   if (options.pinned !== false) {
     store.put(resources.persistentvolumes, {
       metadata: { name: 'pv-1' },
@@ -181,8 +181,8 @@ describe('the nodes that can mount a volume', () => {
       'openebs.io/nodeid',
       'linbit.com/hostname',
     ]) {
-      const matchExpressions = [key, 'topology.kubernetes.io/zone'].map((one) => ({
-        key: one,
+      const matchExpressions = [key, 'topology.kubernetes.io/zone'].map((label) => ({
+        key: label,
         operator: 'In',
         values: ['a'],
       }));

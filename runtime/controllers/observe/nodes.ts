@@ -122,7 +122,9 @@ const toSelection = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTe
   const names = [...matchExpressions, ...matchFields].flatMap(({ values = [] }) => values);
   return {
     ...(selectors.length === 0 ? {} : { labelSelector: selectors.join(',') }),
-    ...(fields.length === 0 ? {} : { fieldSelector: fields.map((one) => `${one?.key}=${one?.values?.[0]}`).join(',') }),
+    ...(fields.length === 0
+      ? {}
+      : { fieldSelector: fields.map((field) => `${field?.key}=${field?.values?.[0]}`).join(',') }),
     name: names.length === 0 ? selectors.join(',') : names.join(', '),
   };
 };
@@ -160,7 +162,7 @@ export const nodesOfVolume = async (
     const listed = await kube.list<Node>(resources.nodes, { labelSelector, fieldSelector, signal, trim: trimStatus });
     nodes.push(...listed.items);
   }
-  const names = selections.map((one) => one?.name).join(', ');
+  const names = selections.map((selection) => selection?.name).join(', ');
   const isZonal = !terms.every((term) => namesNodes(volume, term));
   const hasNoNode = ({ key, operator, values = [] }: NodeSelectorRequirement): boolean =>
     operator === 'In' && values.some((value) => !nodes.some(({ metadata }) => metadata?.labels?.[key] === value));

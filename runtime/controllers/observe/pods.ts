@@ -92,7 +92,7 @@ export const observedPod = async (
   const container = observedContainer(status?.containerStatuses?.find(({ name }) => name === CONTAINER));
   const ip = status?.podIP;
   const config = metadata.annotations?.[ANNOTATIONS.config];
-  const condition = (type: string) => status?.conditions?.find((one) => one.type === type);
+  const condition = (type: string) => status?.conditions?.find((entry) => entry.type === type);
   const role = metadata.labels?.[LABELS.role];
   const node = pod.spec?.nodeName;
   const host = node === undefined ? undefined : await observeNodeByName(ctx, node, signal);

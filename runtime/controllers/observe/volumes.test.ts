@@ -33,7 +33,7 @@ test('a provisioner that does not respond is reported after two minutes, but onl
   const asked = { metadata: { ...unasked.metadata, annotations } };
   const read = () =>
     Promise.all(
-      [unasked, asked].map((one) => fetchProvisioningWarning({ kube, clock }, one, new AbortController().signal)),
+      [unasked, asked].map((claim) => fetchProvisioningWarning({ kube, clock }, claim, new AbortController().signal)),
     );
   assert.deepEqual(await read(), [undefined, undefined]);
   await clock.advance(120_000);

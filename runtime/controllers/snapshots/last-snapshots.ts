@@ -183,7 +183,7 @@ export const reconcileLastSnapshot = async (
     }
     case 'Hold':
     case 'Release': {
-      const others = finalizers.filter((one) => one !== LAST_SNAPSHOT_FINALIZER);
+      const others = finalizers.filter((finalizer) => finalizer !== LAST_SNAPSHOT_FINALIZER);
       const next = step.do === 'Hold' ? [...others, LAST_SNAPSHOT_FINALIZER] : others;
       if (!(await tryWrite(setFinalizers(ctx, etcdCluster, next, signal)))) return CONFLICT_RETRY_MS;
       emitEvent();

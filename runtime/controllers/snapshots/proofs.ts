@@ -65,7 +65,7 @@ const readPodReport = (pod: Stored<Pod>): ProofReport => {
     if (end.reason === 'OOMKilled') return unknownFailure(`${name} ran out of memory and was killed`);
     return name === RESTORE ? parseEtcdutlFailure(end.message ?? '') : parseProofReport(name, end);
   }
-  const detail = [status?.reason, status?.message].filter((one) => one !== undefined).join(': ');
+  const detail = [status?.reason, status?.message].filter((part) => part !== undefined).join(': ');
   return unknownFailure(`its Pod terminated: ${detail === '' ? 'no reason was reported' : detail}`);
 };
 
@@ -125,10 +125,12 @@ const archiveToTest = (
   const archive = caches.schedules
     .byIndex(clusterKey({ namespace: metadata.namespace ?? '', name: spec.clusterRef.name }))
     .filter(
-      (one) => isSameArchive(one, snapshot) && equalJson(one.spec.destination.encryption, spec.destination.encryption),
+      (schedule) =>
+        isSameArchive(schedule, snapshot) &&
+        equalJson(schedule.spec.destination.encryption, spec.destination.encryption),
     )
-    .flatMap((one) => one.status?.archive ?? [])
-    .find((one) => one.uri === uri && one.clusterID === status?.clusterID && one.windows !== undefined);
+    .flatMap((schedule) => schedule.status?.archive ?? [])
+    .find((archive) => archive.uri === uri && archive.clusterID === status?.clusterID && archive.windows !== undefined);
   if (location === undefined || archive === undefined) return undefined;
   const { testedRevision, damaged } = archive;
   return { directory: storeOf(location).key ?? '', ...omitUndefined({ testedRevision, damaged }) };

@@ -57,15 +57,15 @@ const observeSchedule = (
   const now = ctx.clock.now();
   const cluster = observedCluster(ctx, metadata.namespace ?? '', spec.clusterRef.name);
   const snapshots = snapshotsOf(ctx, schedule);
-  const scheduled = (one: Stored<EtcdSnapshot>): ScheduledSnapshot => ({
-    name: one.metadata.name,
-    uid: one.metadata.uid,
-    createdAt: milliseconds(one.metadata.creationTimestamp, now),
-    deleting: one.metadata.deletionTimestamp !== undefined,
-    proofRequest: proofRequest(one),
-    outdated: !equalJson(one.spec.destination, spec.destination),
-    keySecret: keySecretOf(one.spec.destination),
-    status: one.status ?? {},
+  const scheduled = (snapshot: Stored<EtcdSnapshot>): ScheduledSnapshot => ({
+    name: snapshot.metadata.name,
+    uid: snapshot.metadata.uid,
+    createdAt: milliseconds(snapshot.metadata.creationTimestamp, now),
+    deleting: snapshot.metadata.deletionTimestamp !== undefined,
+    proofRequest: proofRequest(snapshot),
+    outdated: !equalJson(snapshot.spec.destination, spec.destination),
+    keySecret: keySecretOf(snapshot.spec.destination),
+    status: snapshot.status ?? {},
   });
   return {
     now,
@@ -89,9 +89,9 @@ const observeSchedule = (
     corruptMembers: cluster?.ancestry?.corruptMembers,
     suspendField: suspendField(schedule),
     keySecret: keySecretOf(spec.destination),
-    snapshots: snapshots.filter((one) => originalOf(one) === undefined).map(scheduled),
-    copies: snapshots.filter((one) => originalOf(one) !== undefined).map(scheduled),
-    removed: snapshots.flatMap((one) => one.status?.retention?.removed ?? []),
+    snapshots: snapshots.filter((snapshot) => originalOf(snapshot) === undefined).map(scheduled),
+    copies: snapshots.filter((snapshot) => originalOf(snapshot) !== undefined).map(scheduled),
+    removed: snapshots.flatMap((snapshot) => snapshot.status?.retention?.removed ?? []),
   };
 };
 
@@ -138,7 +138,7 @@ const withStored = (
   snapshots: readonly Stored<EtcdSnapshot>[],
 ): EtcdSnapshotScheduleStatus => {
   const [newest] = snapshots
-    .filter(({ status: one }) => one?.retention?.count !== undefined)
+    .filter(({ status: snapshotStatus }) => snapshotStatus?.retention?.count !== undefined)
     .toSorted((a, b) => milliseconds(b.status?.completionTime, 0) - milliseconds(a.status?.completionTime, 0));
   const { count, sizeBytes, oldest } = newest?.status?.retention ?? {};
   if (count === undefined) return status;
@@ -193,8 +193,11 @@ const reconcileSnapshots = async (
       }
     }
     if (step.do === 'Forget') {
-      for (const one of step.snapshots) {
-        await ctx.kube.delete({ resource: snapshotKind, namespace, name: one.name }, { uid: one.uid, signal });
+      for (const snapshot of step.snapshots) {
+        await ctx.kube.delete(
+          { resource: snapshotKind, namespace, name: snapshot.name },
+          { uid: snapshot.uid, signal },
+        );
       }
       return 1_000;
     }

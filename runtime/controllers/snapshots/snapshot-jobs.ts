@@ -65,7 +65,8 @@ export const getOwnedJob = (
 };
 
 export const jobState = ({ status }: Stored<Job>): Pick<ObservedAgentJob, 'state' | 'message'> => {
-  const condition = (type: string) => status?.conditions?.find((one) => one.type === type && one.status === 'True');
+  const condition = (type: string) =>
+    status?.conditions?.find((entry) => entry.type === type && entry.status === 'True');
   const failure = condition('Failed');
   const state = condition('Complete') !== undefined ? 'complete' : failure !== undefined ? 'failed' : 'running';
   return { state, message: failure?.message };
@@ -99,7 +100,7 @@ export const describeWaiting = async (
 ): Promise<string | undefined> => {
   const waiting = relevantContainers(pod, own)
     .map(({ state }) => state?.waiting)
-    .find((one) => one?.reason !== undefined && !STARTING.includes(one.reason));
+    .find((waiting) => waiting?.reason !== undefined && !STARTING.includes(waiting.reason));
   if (waiting !== undefined) {
     return `${waiting.reason}${waiting.message === undefined ? '' : `: ${waiting.message}`}`;
   }

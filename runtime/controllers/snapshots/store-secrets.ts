@@ -31,8 +31,9 @@ export const lastSnapshotDestination = (
 ): EtcdSnapshotSpec['destination'] | undefined =>
   caches.schedules
     .byIndex(clusterKey({ namespace, name }))
-    .find((one) => one.metadata.name !== secondScheduleName(name) && isControlledBy(one, 'EtcdCluster', uid))?.spec
-    .destination;
+    .find(
+      (schedule) => schedule.metadata.name !== secondScheduleName(name) && isControlledBy(schedule, 'EtcdCluster', uid),
+    )?.spec.destination;
 
 const entriesToCopy = (ctx: LastSnapshotContext, etcdCluster: Stored<EtcdCluster>): readonly SecretEntry[] => {
   const location = readLocation(lastSnapshotDestination(ctx, etcdCluster) ?? {});
@@ -66,11 +67,12 @@ export const syncStoreSecrets = async (
   if (view === undefined || view.is === 'unread') return undefined;
   const present = view.is === 'there' && view.secret.type === IN_USE_TYPE ? view.secret : undefined;
   const originals = new Map<string, SecretData>();
-  for (const [secret, one] of views) if (one.is === 'there') originals.set(secret, one.secret.data ?? {});
+  for (const [secret, view] of views) if (view.is === 'there') originals.set(secret, view.secret.data ?? {});
   const data = copiedData(needed, originals, present?.data ?? {});
 
   const quorum = { uid: quorumUID, controllerUID: etcdCluster.metadata.uid };
-  const isOwned = (uid: string): boolean => present?.metadata.ownerReferences?.some((one) => one.uid === uid) ?? true;
+  const isOwned = (uid: string): boolean =>
+    present?.metadata.ownerReferences?.some((owner) => owner.uid === uid) ?? true;
   if (equalJson(data, present?.data ?? {}) && Object.values(quorum).every(isOwned)) return { name, data };
   try {
     const observed = { namespace, cluster: cluster.name, quorum };

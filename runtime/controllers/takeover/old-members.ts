@@ -103,9 +103,9 @@ const probe = async (
   signal: AbortSignal,
 ): Promise<ObservedOldMember> => {
   const { tlsName, ip } = endpoint;
-  const ask = async (one: OldEndpoint): Promise<ObservedOldMember & { readonly isRefused: boolean }> => {
-    const { etcd, error } = await requestStatus(ctx, cluster, one, signal);
-    return { ...one, etcd, isRefused: error instanceof EtcdError && error.reason === 'TlsRefused' };
+  const ask = async (target: OldEndpoint): Promise<ObservedOldMember & { readonly isRefused: boolean }> => {
+    const { etcd, error } = await requestStatus(ctx, cluster, target, signal);
+    return { ...target, etcd, isRefused: error instanceof EtcdError && error.reason === 'TlsRefused' };
   };
   const key = clusterKey(cluster);
   const { fullNames } = ctx.state;

@@ -39,8 +39,8 @@ export const resizePod = async (stepCtx: StepContext, step: StepOf<'ResizePod'>)
   });
   const { metadata, spec } = ctx.caches.pods.get(observed.namespace, name) ?? {};
   // A merge patch replaces the whole list.
-  const containers = spec?.containers.map((one) =>
-    one.name === CONTAINER ? { ...one, resources: step.resources } : one,
+  const containers = spec?.containers.map((container) =>
+    container.name === CONTAINER ? { ...container, resources: step.resources } : container,
   );
   if (containers === undefined) return DONE;
   const resized = await ctx.kube

@@ -72,7 +72,7 @@ describe('maintenance of an archive', () => {
             usable.push(kind === 'base' ? base(head, time) : segment(after, head, { time, starts: kind === 'gap' }));
           }
           const gone = selectExpired({ usable, damaged: [], now: time, keepForMs: minutes * MINUTE }).slice(0, deleted);
-          const left = usable.filter((one) => !gone.includes(one));
+          const left = usable.filter((object) => !gone.includes(object));
           assert.deepEqual(findMissing(left), []);
           assert.deepEqual(findWindows(condense(left)).map(toArchiveWindow), findWindows(left).map(toArchiveWindow));
           assert.equal(findHead(left), head, 'a restarted archiver finds where to continue');

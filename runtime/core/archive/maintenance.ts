@@ -40,7 +40,7 @@ export const findBaseCause = (
   const age = Math.abs(now - base.time);
   if (age < base.sizeBytes / BYTES_PER_MS.gap) return undefined;
   if (window.to.revision < head) return 'gap';
-  if (damaged.some((one) => isBase(one) && !precedes(one, base))) return 'damage';
+  if (damaged.some((object) => isBase(object) && !precedes(object, base))) return 'damage';
   if (age >= Math.min(MAX_BASE_AGE_MS, keepForMs)) return 'age';
   if (age < Math.max(MIN_CHANGE_INTERVAL_MS, base.sizeBytes / BYTES_PER_MS.change)) return undefined;
   if (base.state !== state) return 'change';
@@ -115,6 +115,6 @@ export const selectExpired = (state: ArchiveState): readonly ArchiveObject[] => 
     .toSorted((a, b) => a.last - b.last || a.time - b.time)
     .at(-1);
   return [...usable, ...damaged]
-    .filter((one) => surplus.has(one) || (oldest !== undefined && one !== head && precedes(one, oldest)))
+    .filter((object) => surplus.has(object) || (oldest !== undefined && object !== head && precedes(object, oldest)))
     .toSorted((a, b) => Number(isBase(b)) - Number(isBase(a)) || lastRevision(a) - lastRevision(b));
 };

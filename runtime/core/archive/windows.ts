@@ -62,7 +62,7 @@ export const findReplaced = (segments: readonly Segment[]): ReadonlyMap<Segment,
     if ((packs[0]?.last ?? segment.after) < segment.after) packs = packs.filter(({ last }) => last >= segment.after);
     if (segment.kind === 'pack') packs.push(segment);
     else {
-      const pack = packs.find((one) => replaces(one, segment));
+      const pack = packs.find((pack) => replaces(pack, segment));
       if (pack !== undefined) replaced.set(segment, pack);
     }
   }
@@ -71,7 +71,7 @@ export const findReplaced = (segments: readonly Segment[]): ReadonlyMap<Segment,
 
 export const withoutReplaced = (segments: readonly Segment[]): readonly Segment[] => {
   const replaced = findReplaced(segments);
-  return segments.filter((one) => !replaced.has(one));
+  return segments.filter((segment) => !replaced.has(segment));
 };
 
 /** Oldest first. */
@@ -93,7 +93,7 @@ export const findMissing = (objects: readonly ArchiveObject[]): readonly Revisio
   const runs = findRuns([oldest, ...objects.filter(isSegment)]).filter(({ last }) => last >= oldest.revision);
   return runs.flatMap((run, index) => {
     const previous = runs[index - 1];
-    const isGap = run.objects.some((one) => isSegment(one) && one.starts && one.after === run.after);
+    const isGap = run.objects.some((object) => isSegment(object) && object.starts && object.after === run.after);
     return previous === undefined || isGap ? [] : [{ after: previous.last, last: run.after }];
   });
 };
@@ -123,9 +123,9 @@ export type Chain = { readonly base: Base; readonly segments: readonly Segment[]
 /** Starts from the newest base snapshot before the target, which also determines the restored users and roles. */
 export const findChain = (windows: readonly Window[], { by, value }: Target): Chain | undefined => {
   const window = windows.findLast(({ from, to }) => from[by] <= value && value <= to[by]);
-  const base = window?.bases.findLast((one) => one[by] <= value);
+  const base = window?.bases.findLast((base) => base[by] <= value);
   if (window === undefined || base === undefined) return undefined;
-  return { base, segments: withoutReplaced(window.segments.filter((one) => !precedes(one, base))) };
+  return { base, segments: withoutReplaced(window.segments.filter((segment) => !precedes(segment, base))) };
 };
 
 /** Whether a restore from this base snapshot has no use for the object. */

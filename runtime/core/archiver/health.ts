@@ -51,7 +51,7 @@ export const archivePending = (message: string): ConditionValue => ({
 });
 
 const findProblem = ({ report }: ArchiveHealthInput, task: ArchiverProblem['task']): ArchiverProblem | undefined =>
-  report?.problems.find((one) => one.task === task);
+  report?.problems.find((problem) => problem.task === task);
 
 const lagCondition = (input: ArchiveHealthInput): ConditionValue | undefined => {
   const { now, since, archivedUntil, report } = input;
@@ -98,7 +98,7 @@ export const archiverCondition = (input: ArchiveHealthInput): ConditionValue | u
   const failing = describe(
     [base, findProblem(input, 'maintenance'), findProblem(input, 'heartbeat'), findProblem(input, 'keys')].find(
       // The schedule reports an unusable Secret itself.
-      (one) => (one?.forMs ?? 0) >= graceMs && one?.reason !== 'KeyUnusable',
+      (problem) => (problem?.forMs ?? 0) >= graceMs && problem?.reason !== 'KeyUnusable',
     ),
   );
   if (failing !== undefined) return unhealthy('ArchiveMaintenanceFailed', failing);

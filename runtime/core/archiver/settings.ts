@@ -52,7 +52,7 @@ export const archiveSettings = (
   const { continuous, suspend } = schedule.spec;
   const directory = archiveDirectory(schedule);
   if (continuous === undefined || directory === undefined) return undefined;
-  const sharing = schedules.filter((one) => one.spec.continuous !== undefined && isSameArchive(one, schedule));
+  const sharing = schedules.filter((other) => other.spec.continuous !== undefined && isSameArchive(other, schedule));
   const writer = findContinuousSchedule(sharing) ?? schedule;
   const conflict: ConditionValue | undefined =
     writer.metadata.name === schedule.metadata.name

@@ -99,7 +99,7 @@ const withTest = (before: ArchiveStatus, { metadata, status }: EtcdSnapshot): Ar
 export const withTests = (before: ArchiveStatus, snapshots: readonly EtcdSnapshot[]): ArchiveStatus => {
   const since = before.lastTestTime === undefined ? 0 : Date.parse(before.lastTestTime);
   return snapshots
-    .filter((one) => one.status?.clusterID === before.clusterID && testedAt(one) > since)
+    .filter((snapshot) => snapshot.status?.clusterID === before.clusterID && testedAt(snapshot) > since)
     .toSorted((a, b) => testedAt(a) - testedAt(b))
     .reduce(withTest, before);
 };

@@ -45,7 +45,7 @@ const isLeftover = ({ slot }: ObservedForeign): boolean => slot !== undefined;
 
 /** Describes these Pods and volumes for a message, or returns undefined if there are none. */
 export const describeForeignObjects = ({ observed }: ClusterState): string | undefined => {
-  const foreign = observed.foreign.filter((one) => !isLeftover(one));
+  const foreign = observed.foreign.filter((object) => !isLeftover(object));
   const left = observed.foreign.filter(isLeftover);
   const description = [
     ...(foreign.length === 0
@@ -66,7 +66,7 @@ export const isServedByOthers = ({ observed }: ClusterState): boolean =>
 
 /** The warning that the client Service also routes to another database, or undefined if it does not. */
 export const foreignServiceWarning = (s: ClusterState): string | undefined => {
-  const foreign = s.observed.foreign.filter((one) => one.serving && !isLeftover(one));
+  const foreign = s.observed.foreign.filter((object) => object.serving && !isLeftover(object));
   return foreign.length === 0 || hasOldMembers(s)
     ? undefined
     : `clients may reach another database: the client Service also selects ${describeObjects(foreign)}, which this operator did not create`;
@@ -83,7 +83,7 @@ export const missingMembers = (s: ClusterState): readonly string[] => {
   const isEmpty = allPods(s).length + allVolumes(s).length === 0;
   // A learner that has never started has no name yet, only a peer URL.
   const listed = membership.known
-    ? membership.value.members.map((one) => listedIncarnation(s.observed, one)?.name)
+    ? membership.value.members.map((entry) => listedIncarnation(s.observed, entry)?.name)
     : [];
   // A volume has no cluster ID until its member has served.
   const isOwn = ({ kind, name, clusterID }: ObservedForeign): boolean =>

@@ -92,7 +92,7 @@ const attemptFailure = (s: ClusterState, slot: Slot, incarnation: string): strin
 };
 
 const belongsToAttempt = ({ members }: EtcdQuorumBootstrap, name: string): boolean =>
-  members.some((one) => incarnationName(one.name, one.incarnation) === name);
+  members.some((member) => incarnationName(member.name, member.incarnation) === name);
 
 /**
  * Records the cluster ID as soon as a member reports a leader, because the cluster exists from then on. The ID of an

@@ -68,7 +68,7 @@ const inUseRecord = ({ inUse }: ObservedCertificate): ObservedInUse | undefined 
   inUse.known ? inUse.value : undefined;
 
 const without = (all: readonly ObservedCA[], some: readonly ObservedCA[]): readonly ObservedCA[] =>
-  all.filter(({ fingerprint }) => !some.some((one) => one.fingerprint === fingerprint));
+  all.filter(({ fingerprint }) => !some.some((ca) => ca.fingerprint === fingerprint));
 
 /**
  * All Pods that may connect to a peer, including terminating ones. A Pod's trusted CAs are fixed for its lifetime. One that
@@ -90,7 +90,7 @@ const podsNotTrusting = (s: ClusterState, role: 'client' | 'peer', { pem }: Obse
  */
 const podsRejecting = (s: ClusterState, role: CertificateRole, ca: ObservedCA): readonly ObservedPod[] => {
   if (role !== 'server') return podsNotTrusting(s, role === 'peer' ? 'peer' : 'client', ca);
-  const client = s.observed.certificates?.find((one) => one.role === 'client');
+  const client = s.observed.certificates?.find((certificate) => certificate.role === 'client');
   const offered = client === undefined ? undefined : sourceCertificate(s, client);
   const ofClients = [...(client === undefined ? [] : trustedCAs(client)), ...(offered?.authorities ?? [])];
   return ofClients.some(({ fingerprint }) => fingerprint === ca.fingerprint) ? podsNotTrusting(s, 'client', ca) : [];
@@ -254,7 +254,7 @@ type CaSwitches = {
 /** The upcoming steps of a rotation that would disconnect a client whose Secret is outdated. */
 export const pendingCaSwitches = (s: CertificateState): CaSwitches => {
   const [server, client] = (['server', 'client'] as const).map((role) => {
-    const certificate = s.observed.certificates?.find((one) => one.role === role);
+    const certificate = s.observed.certificates?.find((certificate) => certificate.role === role);
     const offer = certificate && sourceCertificate(s, certificate);
     const current = certificate && currentCertificate(s, certificate);
     return certificate && offer && current && { certificate, offer, current };

@@ -16,8 +16,10 @@ type Namespaces = readonly (string | undefined)[];
  */
 export const originOfSecrets = (own: string, secrets: Namespaces, volumes: Namespaces): string | undefined => {
   if (volumes.includes(own)) return undefined;
-  const ofVolumes = volumes.find((one) => one !== undefined);
-  return secrets.map((one) => one ?? ofVolumes).find((one) => one !== undefined && one !== own);
+  const ofVolumes = volumes.find((namespace) => namespace !== undefined);
+  return secrets
+    .map((namespace) => namespace ?? ofVolumes)
+    .find((namespace) => namespace !== undefined && namespace !== own);
 };
 
 /** Whether a member has been verified in this namespace, and so runs with the Secrets as they are. */

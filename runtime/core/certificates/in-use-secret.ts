@@ -41,7 +41,7 @@ export const rootData = (
   { password, next }: Pick<RootPasswords, 'password' | 'next'>,
 ): Readonly<Record<string, string>> => {
   const former = [...new Set([before.password, before.next, ...(before.former ?? [])])]
-    .filter((one) => one !== undefined && one !== password && one !== next)
+    .filter((earlier) => earlier !== undefined && earlier !== password && earlier !== next)
     .slice(0, MAX_FORMER_PASSWORDS);
   return {
     ...omitUndefined({ password, next }),
@@ -55,7 +55,9 @@ export const formerPasswords = (stored: string | undefined): readonly string[] =
     const all: unknown = JSON.parse(stored ?? '[]');
     // The Secret may have been edited, and the controller would try every password in it.
     return Array.isArray(all)
-      ? all.filter((one): one is string => typeof one === 'string' && one !== '').slice(0, MAX_FORMER_PASSWORDS)
+      ? all
+          .filter((password): password is string => typeof password === 'string' && password !== '')
+          .slice(0, MAX_FORMER_PASSWORDS)
       : [];
   } catch {
     return [];

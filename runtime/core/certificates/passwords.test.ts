@@ -89,7 +89,7 @@ describe('authentication', () => {
                 );
               }
     const all = ['KeepPassword', 'EnableAuth', 'ChangePassword', 'DisableAuth', 'RecordAuth', 'AskHuman', 'Settled'];
-    for (const one of all) assert.ok(steps.has(one as Step['do']), `${one} is reached`);
+    for (const action of all) assert.ok(steps.has(action as Step['do']), `${action} is reached`);
   });
 
   it('is not enabled while members serve without the TLS in the spec, which would lock the operator out', () => {

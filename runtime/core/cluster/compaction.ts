@@ -53,7 +53,7 @@ const isGrowing = ({ last, since, bytes }: CompactionStats, limit: bigint): bool
  * survive a restart of the controller, so a warning in the status stands until a compaction is observed.
  */
 export const historyWarning = ({ observed: { history }, occupied, quorum }: ClusterState): string | undefined => {
-  const limit = occupied.map(halfUsedLimit).find((one) => one !== undefined);
+  const limit = occupied.map(halfUsedLimit).find((limit) => limit !== undefined);
   if (limit === undefined) return undefined;
   const isReported = quorum?.status.conditions?.some(({ reason }) => reason === 'HistoryGrowing') === true;
   const stands = isReported && history?.wasReset !== true;
@@ -70,6 +70,6 @@ export const historyWarning = ({ observed: { history }, occupied, quorum }: Clus
 export const uncompactedBytes = (s: ClusterState): bigint => {
   if (historyWarning(s) === undefined) return 0n;
   const { history } = s.observed;
-  const limit = s.occupied.map(halfUsedLimit).find((one) => one !== undefined) ?? 0n;
+  const limit = s.occupied.map(halfUsedLimit).find((limit) => limit !== undefined) ?? 0n;
   return history !== undefined && isGrowing(history, limit) ? history.bytes : limit;
 };

@@ -27,7 +27,9 @@ const watch = (size = 3, probesIn = (_member: number, _window: number) => true) 
   let verdicts: (Slowness | undefined)[] = members.map(() => undefined);
   const update = () => {
     verdicts = verdicts.map((recorded, n) => updateSlowness(recorded, latencies, `m${n}`, now));
-    return verdicts.map((one) => one && `${one.cause} ${one.milliseconds}${isOutlier(one) ? '' : ' shared'}`);
+    return verdicts.map(
+      (verdict) => verdict && `${verdict.cause} ${verdict.milliseconds}${isOutlier(verdict) ? '' : ' shared'}`,
+    );
   };
   return {
     members,

@@ -121,7 +121,9 @@ const resolveClusterID = (observed: Observed): string | undefined => {
  */
 const findSuccessor = (clusterID: string, volumes: readonly ObservedVolume[]): string | undefined => {
   const { clusterUID } = volumes.find((volume) => volume.clusterID === clusterID) ?? {};
-  return clusterUID === undefined ? undefined : newestClusterID(volumes.filter((one) => one.clusterUID === clusterUID));
+  return clusterUID === undefined
+    ? undefined
+    : newestClusterID(volumes.filter((volume) => volume.clusterUID === clusterUID));
 };
 
 /** Whether the volumes show that the current cluster has replaced the one on this volume, even if no record does. */
@@ -139,8 +141,8 @@ export const isReplacedVolume = ({ observed, clusterID }: ClusterState, volume: 
  */
 const newestClusterID = (volumes: readonly ObservedVolume[]): string | undefined => {
   const served = volumes.filter(({ clusterID }) => clusterID !== undefined);
-  const newest = served.filter((one) =>
-    served.every((other) => (other.revisionFloor ?? 0n) <= (one.revisionFloor ?? 0n)),
+  const newest = served.filter((volume) =>
+    served.every((other) => (other.revisionFloor ?? 0n) <= (volume.revisionFloor ?? 0n)),
   );
   return mostFrequent(newest.map(({ clusterID }) => clusterID));
 };
@@ -158,7 +160,7 @@ const membersWithValidRecords = ({ members, quorum }: Observed): readonly Observ
       firstClusterUID === quorum.controllerUID,
   );
 
-const without = <T>(all: readonly T[], some: readonly T[]): readonly T[] => all.filter((one) => !some.includes(one));
+const without = <T>(all: readonly T[], some: readonly T[]): readonly T[] => all.filter((item) => !some.includes(item));
 
 const only = <T>(values: readonly T[]): T | undefined => (new Set(values).size === 1 ? values[0] : undefined);
 
@@ -216,7 +218,9 @@ const resolveIncarnation = (
   const begun = existing.find(({ name }) => name === member.recordedPod)?.incarnation;
   const onlyOf = (objects: typeof existing): string | undefined =>
     only(objects.filter(({ deleting }) => !deleting).map((object) => object.incarnation));
-  return begun ?? recorded ?? onlyOf(existing) ?? onlyOf(member.volumes.filter((one) => one.memberID !== undefined));
+  return (
+    begun ?? recorded ?? onlyOf(existing) ?? onlyOf(member.volumes.filter((volume) => volume.memberID !== undefined))
+  );
 };
 
 const verifyIdentity = (
@@ -330,7 +334,7 @@ const classifySlot = (observed: Observed, observedMember: ObservedMember, cluste
           listed.find(
             ({ peerURLs }) => name !== undefined && hasPeerURL(peerURLs, observed.cluster, observed.namespace, name),
           ) ??
-          listed.find((one) => name !== undefined && one.name === name),
+          listed.find((entry) => name !== undefined && entry.name === name),
       );
   const memberID = recorded ?? volume?.memberID ?? (entry.known ? entry.value?.id : undefined);
   const identity = verifyIdentity(pod, volume, { clusterID, memberID });
@@ -417,7 +421,9 @@ export const classify = (gathered: Observed): ClusterState => {
 };
 
 const trustBundleFor = ({ certificates = [] }: Observed, roles: readonly CertificateRole[]): string | undefined => {
-  const found = certificates.flatMap((one) => (roles.includes(one.role) ? trustedCAs(one) : []));
+  const found = certificates.flatMap((certificate) =>
+    roles.includes(certificate.role) ? trustedCAs(certificate) : [],
+  );
   return found.length === 0 ? undefined : trustBundle(found);
 };
 

@@ -247,7 +247,7 @@ export const certificateProblem = (
   const trusted = inUseOf(certificate)?.authorities ?? [];
   // A CA that members already trust does not block a renewal, because older etcd releases are more lenient.
   const added = cas.find(
-    ({ fingerprint, rejected }) => rejected !== undefined && !trusted.some((one) => one.fingerprint === fingerprint),
+    ({ fingerprint, rejected }) => rejected !== undefined && !trusted.some((ca) => ca.fingerprint === fingerprint),
   );
   if (leaf.rejected !== undefined) return problem('CertificateUnreadable', `etcd rejects tls.crt: ${leaf.rejected}`);
   if (added !== undefined) return problem('CertificateUnreadable', `etcd rejects ca.crt: ${added.rejected}`);
@@ -352,7 +352,7 @@ export const trustBundle = (cas: readonly ObservedCA[]): string =>
 export const partitionBySubject = (cas: readonly ObservedCA[]): readonly (readonly ObservedCA[])[] => {
   const lists: ObservedCA[][] = [];
   for (const ca of cas) {
-    const list = lists.find((one) => !one.some(({ subject }) => subject === ca.subject));
+    const list = lists.find((partition) => !partition.some(({ subject }) => subject === ca.subject));
     if (list === undefined) lists.push([ca]);
     else list.push(ca);
   }

@@ -72,7 +72,7 @@ const buildStatus = (observed: PolicyObserved, handled: Instant | undefined): Et
     status.lastSuccessfulTime,
     ...runs.map(({ status: run }) => (run.phase === 'Complete' ? run.completedAt : undefined)),
   ]
-    .filter((one) => one !== undefined)
+    .filter((time) => time !== undefined)
     .toSorted((a, b) => Date.parse(a) - Date.parse(b))
     .at(-1);
   const next: EtcdDefragPolicyStatus = {
@@ -123,7 +123,8 @@ export const planPolicy = (observed: PolicyObserved): PolicyDecision => {
   const run = `${name}-${Math.floor(due / 1_000)}`;
   const deadlineMs = Math.max(MIN_DEADLINE_SECONDS, spec.startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1_000;
   // Either the run is skipped, or an earlier reconcile created it but failed to record that.
-  if (spec.suspend === true || now - due > deadlineMs || runs.some((one) => one.name === run)) return idle(due);
+  if (spec.suspend === true || now - due > deadlineMs || runs.some((existing) => existing.name === run))
+    return idle(due);
   // The completion of the previous run triggers the next reconcile.
   if (spec.concurrencyPolicy !== 'Allow' && runs.some(({ status }) => !isFinished(status))) return idle();
   if (observed.rejection !== undefined) return { ...idle(), step: { do: 'Wait', recheckMs: REJECTED_RETRY_MS } };

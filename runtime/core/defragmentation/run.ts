@@ -36,8 +36,8 @@ const initialMembers = (s: Listed, all: readonly Measured[]): readonly EtcdDefra
 /** Skips members below the threshold up to the next one to defragment, and records all of that in one write. */
 const selectNextMember = (s: Listed, defrag: ObservedDefrag, all: readonly Measured[]): Step => {
   const { now } = s.observed;
-  const members = new Map((defrag.status.members ?? initialMembers(s, all)).map((one) => [one.name, one]));
-  const exists = (name: string): boolean => all.some((one) => one.name === name);
+  const members = new Map((defrag.status.members ?? initialMembers(s, all)).map((entry) => [entry.name, entry]));
+  const exists = (name: string): boolean => all.some((member) => member.name === name);
   for (const member of members.values()) {
     if (member.outcome === 'Pending' && !exists(member.name)) {
       members.set(member.name, skipped(member, now, 'MemberGone'));
@@ -69,7 +69,7 @@ const defragmentMember = (
     status: progress(
       defrag,
       now,
-      (defrag.status.members ?? []).map((one) => (one === member ? changed : one)),
+      (defrag.status.members ?? []).map((entry) => (entry === member ? changed : entry)),
     ),
   });
   const target = all.find(({ name }) => name === member.name);

@@ -78,7 +78,7 @@ export const resumeRefusal = (
   spec: EtcdQuorumSpec,
   volumes: readonly MemberVolume[],
 ): string | undefined => {
-  const why = volumes.map((volume) => resumeBlocker(spec, volume)).find((one) => one !== undefined);
+  const why = volumes.map((volume) => resumeBlocker(spec, volume)).find((blocker) => blocker !== undefined);
   return why === undefined
     ? undefined
     : `the volumes of a deleted EtcdCluster ${named.cluster} were retained, but this one cannot resume from them: ${why}. You can ` +

@@ -67,15 +67,17 @@ export const certificatesTrusted: Invariant = {
         : `${placement.member.name} would not trust every certificate that its peers may present`;
     },
     UseCertificate: (s, { role, what, from, fingerprint, authorities }) => {
-      const observed = s.observed.certificates?.find((one) => one.role === role);
+      const observed = s.observed.certificates?.find((certificate) => certificate.role === role);
       const offered = observed?.secret.known === true ? observed.secret.value : undefined;
       const inUse = observed?.inUse.known === true ? observed.inUse.value?.secret : undefined;
       // The step takes the certificate from the copy itself, so members keep presenting the same one.
       const isKept =
         inUse?.leaf?.fingerprint === fingerprint &&
         (what === 'widen' || (observed?.inUse.known === true && observed.inUse.value?.name === from));
-      const presented = isKept ? inUse : [offered, inUse].find((one) => one?.leaf?.fingerprint === fingerprint);
-      const anchor = presented?.authorities.find((one) => one.fingerprint === presented.leaf?.trustedBy);
+      const presented = isKept
+        ? inUse
+        : [offered, inUse].find((certificate) => certificate?.leaf?.fingerprint === fingerprint);
+      const anchor = presented?.authorities.find((ca) => ca.fingerprint === presented.leaf?.trustedBy);
       if (anchor === undefined) return `no known CA has signed the certificate ${fingerprint.slice(0, 16)}`;
       if (!authorities.includes(anchor.pem)) return `${anchor.subject} would not be trusted`;
       if (role !== 'server' && !isKept) {

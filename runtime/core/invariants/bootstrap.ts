@@ -48,7 +48,7 @@ export const bootstrappedOnce: Invariant = {
       if (!placements.some(({ initialState }) => initialState === 'new')) return undefined;
       const attempt = s.quorum?.status.bootstrap;
       const isListed = placements.every(({ member, incarnation }) =>
-        attempt?.members.some((one) => one.name === member.name && one.incarnation === incarnation),
+        attempt?.members.some((founder) => founder.name === member.name && founder.incarnation === incarnation),
       );
       const isCurrent = isListed && attempt?.abandoned === undefined;
       return checkNeverExisted(s) ?? (isCurrent ? undefined : 'it is not part of the recorded attempt');

@@ -17,11 +17,14 @@ export const oneMemberTries: Invariant = {
       )
         return undefined;
       const wasDown = (name: string): boolean =>
-        trial?.members.some((one) => one.name === name && (one.was === 'Down' || one.was === 'Failing')) === true;
+        trial?.members.some(
+          (trialMember) => trialMember.name === name && (trialMember.was === 'Down' || trialMember.was === 'Failing'),
+        ) === true;
       const candidates = occupied.filter(({ member }) => !wasDown(member.name));
       const added = candidates.filter(
         ({ member }) =>
-          member.restartHash !== servedSettings?.restartHash && placements.some((one) => one.member.uid === member.uid),
+          member.restartHash !== servedSettings?.restartHash &&
+          placements.some((placement) => placement.member.uid === member.uid),
       );
       const starting = candidates.filter(
         ({ pod, serving }) =>

@@ -82,7 +82,7 @@ const checkDefragmentSafe = (
 ): string | undefined => {
   if (!s.observed.membership.known) return MEMBER_LIST_UNKNOWN;
   const voters = listedVoters(s);
-  const voter = voters.find((one) => one.pod?.name === pod.name);
+  const voter = voters.find((voter) => voter.pod?.name === pod.name);
   if (voter === undefined) return `${target} is not a voter`;
   const unhealthy = voters.filter(({ id }) => !isHealthy(s, id)).length;
   if (unhealthy > 0) return `${unhealthy} of ${voters.length} voters are not healthy`;

@@ -9,12 +9,12 @@ type Deleted = { readonly pods: readonly ObjectName[]; readonly volumes: readonl
 /** The member IDs that a Pod or volume is known to have had in this cluster. */
 const idsOf = (s: ClusterState, { uid, name }: ObjectName, clusterID: string): readonly (string | undefined)[] => {
   const owner = s.slots.find(({ member }) =>
-    [...member.pods, ...member.volumes].some((one) => one.uid === uid),
+    [...member.pods, ...member.volumes].some((object) => object.uid === uid),
   )?.member;
   return [
-    ...(owner?.volumes ?? []).filter((one) => one.name === name).map(({ memberID }) => memberID),
+    ...(owner?.volumes ?? []).filter((volume) => volume.name === name).map(({ memberID }) => memberID),
     ...(owner?.pods ?? [])
-      .filter((one) => one.name === name)
+      .filter((pod) => pod.name === name)
       .map(({ etcd }) => (etcd.known && etcd.value.clusterId === clusterID ? etcd.value.memberId : undefined)),
   ];
 };

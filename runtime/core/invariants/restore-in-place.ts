@@ -26,7 +26,9 @@ const isRestored = (s: ClusterState): ReturnType<typeof belongsTo> =>
   belongsTo(recordedName(s.quorum?.status.restoring));
 
 const hasConsent = (s: ClusterState, restore: string | undefined): boolean =>
-  s.observed.restores?.some((one) => one.uid === restore && !one.deleting && one.clusterID === s.clusterID) === true;
+  s.observed.restores?.some(
+    (request) => request.uid === restore && !request.deleting && request.clusterID === s.clusterID,
+  ) === true;
 const noConsent = (s: ClusterState): string => `no EtcdRestore confirms replacing the data of ${s.clusterID}`;
 
 const notReadyToCutOver = (s: ClusterState): string | undefined => {
@@ -58,7 +60,9 @@ const notComplete = (
   if (clusterID === s.clusterID) return `it would keep the cluster ID ${s.clusterID}`;
   const responds = podsIn(s).some(({ etcd }) => etcd.known && etcd.value.clusterId === clusterID);
   if (!responds) return `no member responds as cluster ${clusterID}`;
-  const higher = volumesIn(s).find((one) => one.clusterID === s.clusterID && (one.revisionFloor ?? 0n) >= revision);
+  const higher = volumesIn(s).find(
+    (volume) => volume.clusterID === s.clusterID && (volume.revisionFloor ?? 0n) >= revision,
+  );
   return higher === undefined ? undefined : `${higher.name} has reached revision ${higher.revisionFloor}`;
 };
 
@@ -111,7 +115,9 @@ export const replacedWithConsent: Invariant = {
         return checkGiveUp(s, step);
       case 'RetireLost': {
         const replaced = findVolumes(s, step.volumes).map(({ clusterID }) => clusterID);
-        const wanted = s.observed.restores?.find((one) => one.phase !== 'Failed' && replaced.includes(one.clusterID));
+        const wanted = s.observed.restores?.find(
+          (restore) => restore.phase !== 'Failed' && replaced.includes(restore.clusterID),
+        );
         return wanted === undefined
           ? undefined
           : `EtcdRestore ${wanted.name} still refers to the data that it replaced`;

@@ -8,7 +8,7 @@ const retained = ({ observed }: ClusterState): readonly ObservedRetained[] =>
   observed.retained?.known === true ? observed.retained.value : [];
 
 const notRetained = (s: ClusterState, volumes: readonly ObjectName[]): string | undefined => {
-  const other = volumes.find(({ uid }) => !retained(s).some((one) => one.uid === uid));
+  const other = volumes.find(({ uid }) => !retained(s).some((volume) => volume.uid === uid));
   return other === undefined ? undefined : `${other.name} is not a retained volume`;
 };
 

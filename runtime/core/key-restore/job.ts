@@ -137,7 +137,7 @@ export const keysJob = (options: KeysJobOptions): Job => {
 };
 
 const readSample = object({
-  outcome: oneOf(KEY_OUTCOMES.filter((one) => one !== 'unchanged')),
+  outcome: oneOf(KEY_OUTCOMES.filter((outcome) => outcome !== 'unchanged')),
   key: matching(/^[!-~]{0,100}$/),
 });
 

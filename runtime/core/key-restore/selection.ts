@@ -32,8 +32,8 @@ export const createSelector = ({
   containing = '',
   targetPrefix = '',
 }: KeySelection): Selector => {
-  const outermost = [...new Set(allPrefixes)].filter((one) =>
-    allPrefixes.every((other) => other === one || !one.startsWith(other)),
+  const outermost = [...new Set(allPrefixes)].filter((prefix) =>
+    allPrefixes.every((other) => other === prefix || !prefix.startsWith(other)),
   );
   const outside = [...new Set(allNames)].filter((name) => !outermost.some((prefix) => name.startsWith(prefix)));
   const toBytes = (text: string): Buffer => Buffer.from(text);

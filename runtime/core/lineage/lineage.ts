@@ -9,12 +9,14 @@ const isReplacedBy = (old: StoredHistory, other: StoredHistory): boolean => {
   const last = BigInt(old.lastRevision);
   const parent = other.parents.find(({ clusterID }) => clusterID === old.clusterID);
   if (parent !== undefined) {
-    const hasNewWriter = old.writers.some((one) => !parent.writers.includes(one) && !other.writers.includes(one));
+    const hasNewWriter = old.writers.some(
+      (writer) => !parent.writers.includes(writer) && !other.writers.includes(writer),
+    );
     return !hasNewWriter && last <= BigInt(parent.revision ?? last);
   }
   // Earlier releases recorded no parents. But an EtcdCluster has one history at a time, and each starts above the last.
   return (
-    old.writers.some((one) => other.writers.includes(one)) &&
+    old.writers.some((writer) => other.writers.includes(writer)) &&
     last < BigInt(other.firstRevision) &&
     old.time < other.time
   );
@@ -22,7 +24,9 @@ const isReplacedBy = (old: StoredHistory, other: StoredHistory): boolean => {
 
 /** Never empty if there are histories, because records that contradict each other are a fork too. */
 export const findTips = (histories: readonly StoredHistory[]): readonly StoredHistory[] => {
-  const tips = histories.filter((one) => !histories.some((other) => other !== one && isReplacedBy(one, other)));
+  const tips = histories.filter(
+    (history) => !histories.some((other) => other !== history && isReplacedBy(history, other)),
+  );
   return tips.length > 0 ? tips : histories;
 };
 
@@ -34,7 +38,10 @@ const MAX_DESCRIBED = 5;
 export const describeHistories = (histories: readonly StoredHistory[], joint = ' and '): string =>
   histories
     .slice(0, MAX_DESCRIBED)
-    .map((one) => `"${one.clusterID}" (${hasData(one) ? `revision ${one.lastRevision}` : 'no data'}, ${one.time})`)
+    .map(
+      (history) =>
+        `"${history.clusterID}" (${hasData(history) ? `revision ${history.lastRevision}` : 'no data'}, ${history.time})`,
+    )
     .join(joint);
 
 export type Newest = { readonly from: 'archive' } | { readonly from: 'snapshot'; readonly snapshot: StoredSnapshot };
@@ -63,12 +70,12 @@ export const findHistoryOfSource = (
   if (query === undefined || directory.replace(/\/+$/, '') !== archiveURI) {
     return histories.find(
       ({ clusterID, snapshots }) =>
-        uri.startsWith(`${archiveURI}/${clusterID}/`) || snapshots.some((one) => one.uri === uri),
+        uri.startsWith(`${archiveURI}/${clusterID}/`) || snapshots.some((snapshot) => snapshot.uri === uri),
     );
   }
   // URLSearchParams would turn the plus sign of a time zone into a space.
   const { clusterID, revision, time } = Object.fromEntries(query.split('&').map((pair) => pair.split('=')));
-  if (clusterID !== undefined) return histories.find((one) => one.clusterID === clusterID);
+  if (clusterID !== undefined) return histories.find((history) => history.clusterID === clusterID);
   const hasTarget = ({ windows }: StoredHistory): boolean =>
     windows.some(({ fromRevision, toRevision, from, to }) =>
       time === undefined
@@ -101,12 +108,12 @@ const findBootstrapHistory = (
 ): StoredHistory | undefined => {
   // The search before the bootstrap has named the parents, with their revisions.
   if (source === undefined || parents.some(({ revision }) => revision !== undefined)) return undefined;
-  const own = backups.histories.find((one) => one.clusterID === clusterID && hasData(one));
+  const own = backups.histories.find((history) => history.clusterID === clusterID && hasData(history));
   const histories = backups.histories.filter(
-    (one) =>
-      one.clusterID !== clusterID &&
-      !one.writers.includes(uid) &&
-      (own === undefined || BigInt(one.firstRevision) < BigInt(own.firstRevision)),
+    (history) =>
+      history.clusterID !== clusterID &&
+      !history.writers.includes(uid) &&
+      (own === undefined || BigInt(history.firstRevision) < BigInt(own.firstRevision)),
   );
   return findHistoryOfSource({ ...backups, histories }, source);
 };
@@ -124,7 +131,7 @@ export const extendLineage = (
   replacesAll: boolean,
 ): Lineage => {
   const { uid, clusterID, parents: claimed = [], source, corruptMembers = [] } = writer;
-  const others = backups.histories.filter((one) => one.clusterID !== clusterID);
+  const others = backups.histories.filter((history) => history.clusterID !== clusterID);
   const asParent = ({ clusterID: id, writers, lastRevision }: StoredHistory, revision?: string): Parent =>
     revision === undefined && writers.includes(uid)
       ? { clusterID: id, writers }
@@ -132,16 +139,16 @@ export const extendLineage = (
   const restored = findBootstrapHistory(backups, writer);
   const named = [...claimed, ...(restored === undefined ? [] : [{ clusterID: restored.clusterID }])];
   const direct = named.flatMap(({ clusterID: id, revision }: NonNullable<Ancestry['parents']>[number]) =>
-    others.filter((one) => one.clusterID === id).map((history) => ({ history, revision })),
+    others.filter((other) => other.clusterID === id).map((history) => ({ history, revision })),
   );
   // The first entry for an ID counts, so that a parent that has grown since it was recorded stays a fork.
   const candidates = [
-    ...(replacesAll ? others.map((one) => asParent(one)) : []),
+    ...(replacesAll ? others.map((other) => asParent(other)) : []),
     ...(before?.parents ?? []),
     ...direct.map(({ history, revision }) => asParent(history, revision)),
     ...direct.flatMap(({ history }) => [
       ...history.parents,
-      ...others.filter((one) => one !== history && isReplacedBy(one, history)).map((one) => asParent(one)),
+      ...others.filter((other) => other !== history && isReplacedBy(other, history)).map((other) => asParent(other)),
     ]),
   ];
   const merge = (...lists: readonly (readonly string[])[]): readonly string[] =>
@@ -149,7 +156,7 @@ export const extendLineage = (
   return {
     writer: before?.writer ?? uid,
     parents: others
-      .flatMap((one) => candidates.find((parent) => parent.clusterID === one.clusterID) ?? [])
+      .flatMap((other) => candidates.find((parent) => parent.clusterID === other.clusterID) ?? [])
       .slice(0, MAX_LINEAGE_ITEMS),
     sources: merge(
       source === undefined ? [] : [source],
@@ -162,17 +169,18 @@ export const extendLineage = (
 
 /** The last history with data in the line that starts with this cluster ID, which may be its own. */
 export const findEndOfLine = (histories: readonly StoredHistory[], clusterID: string): StoredHistory | undefined => {
-  const own = histories.find((one) => one.clusterID === clusterID);
-  const hasParent = ({ parents }: StoredHistory, id: string): boolean => parents.some((one) => one.clusterID === id);
+  const own = histories.find((history) => history.clusterID === clusterID);
+  const hasParent = ({ parents }: StoredHistory, id: string): boolean =>
+    parents.some((parent) => parent.clusterID === id);
   // A successor counts even if the archiver of recreated volumes has since made it look like a fork.
   const succeeds = (other: StoredHistory): boolean =>
     own === undefined
       ? hasParent(other, clusterID)
       : !hasParent(own, other.clusterID) && (hasParent(other, clusterID) || isReplacedBy(own, other));
-  const successors = histories.filter((one) => one !== own && hasData(one) && succeeds(one));
+  const successors = histories.filter((history) => history !== own && hasData(history) && succeeds(history));
   return findTips(successors)[0] ?? (own !== undefined && hasData(own) ? own : undefined);
 };
 
 /** The newest data that a running cluster neither continues nor has replaced. */
 export const findOtherHistory = (histories: readonly StoredHistory[], clusterID: string): StoredHistory | undefined =>
-  findTips(histories).find((one) => one.clusterID !== clusterID && hasData(one));
+  findTips(histories).find((tip) => tip.clusterID !== clusterID && hasData(tip));

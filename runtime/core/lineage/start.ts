@@ -49,7 +49,7 @@ const startFromSource = (backups: StoredBackups, request: StartRequest, source: 
   const tips = findTips(backups.histories);
   const wasRestored = tips.some(({ sources }) => sources.includes(source));
   const continued = wasRestored ? undefined : findHistoryOfSource(backups, source);
-  const discarded = tips.filter((one) => one !== continued);
+  const discarded = tips.filter((tip) => tip !== continued);
   const [newest] = discarded;
   if (newest === undefined) return { from: 'source', message: `${directory} holds no later history than the source` };
   const found = describeHistories(discarded);

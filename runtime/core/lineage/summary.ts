@@ -64,14 +64,14 @@ export const summarizeHistory = (of: HistoryObjects): StoredHistory => {
   // A copy that was only tried out next to the original is no fork, because the log has continued after it.
   const divergences = [
     ...markers.filter(({ kind }) => kind === 'diverged'),
-    ...of.snapshots.filter((one) => findProblem(one, of) === 'Diverged'),
+    ...of.snapshots.filter((snapshot) => findProblem(snapshot, of) === 'Diverged'),
   ];
   const writers = [lineage?.writer, of.baseWriter, ...of.snapshots.map(({ manifest }) => manifest.clusterUID)];
   return {
     clusterID,
     writers: [
       ...new Set([
-        ...writers.filter((one) => one !== undefined),
+        ...writers.filter((writer) => writer !== undefined),
         ...markers.filter(({ kind }) => kind === 'writers').map(({ name }) => name),
       ]),
     ],

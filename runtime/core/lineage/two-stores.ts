@@ -29,7 +29,9 @@ const mergeParents = (reports: readonly SearchReport[]): SearchReport['parents']
 
 /** The cluster starts above the revisions that either store has seen. */
 const mergeBumps = (reports: readonly SearchReport[], chosen: SearchReport): string | undefined => {
-  const firstRevisions = reports.flatMap((one) => (one.bump === undefined ? [] : BigInt(one.bump) + dataRevision(one)));
+  const firstRevisions = reports.flatMap((report) =>
+    report.bump === undefined ? [] : BigInt(report.bump) + dataRevision(report),
+  );
   return firstRevisions.length === 0 ? undefined : String(maxRevision(firstRevisions) - dataRevision(chosen));
 };
 
@@ -73,6 +75,6 @@ export const combineReports = (first: SearchReport, secondReport: SearchReport):
   const blocking = [first, second].find(({ reason }) => reason !== undefined);
   if (blocking?.reason === undefined) return chooseNewer(first, second);
   const { message } = withAdvice(blocking, blocking === second);
-  const isOnlyOpen = [first, second].every((one) => one.reason === undefined || isProvisional(one));
+  const isOnlyOpen = [first, second].every((report) => report.reason === undefined || isProvisional(report));
   return { ...(isOnlyOpen ? chooseNewer(first, second) : {}), reason: blocking.reason, message };
 };

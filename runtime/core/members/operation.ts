@@ -59,7 +59,11 @@ const FAST_POLL_MS = 100;
 const mustBeReplacedFirst = (s: ClusterState, slot: Slot): boolean => {
   const { entry } = slot;
   if (!entry.known) return false;
-  if ([...votersOnLostNodes(s), ...damagedVoters(s), ...divergedVoters(s)].some((one) => one.slot === slot && one.safe))
+  if (
+    [...votersOnLostNodes(s), ...damagedVoters(s), ...divergedVoters(s)].some(
+      (voter) => voter.slot === slot && voter.safe,
+    )
+  )
     return true;
   // The user has deleted the member or its volume, and the member is unhealthy.
   const isDeletedAndUnhealthy = (slot.member.deleting || isVolumeHeldByPod(slot)) && isDown(slot);

@@ -73,12 +73,12 @@ export function memberToRebalance(s: ClusterState): { readonly slot: Slot; reado
     const [domain] = criticalDomains(voters, level);
     if (domain === undefined || !canSpread(voters, level, availablePlaces(s))) continue;
     const slot = slots
-      .filter((one) => locate(one)[level] === domain)
+      .filter((slot) => locate(slot)[level] === domain)
       .toSorted(
         (a, b) =>
           rank(a) - rank(b) || Number(isLeader(s, a)) - Number(isLeader(s, b)) || b.member.ordinal - a.member.ordinal,
       )
-      .find((one) => betterPlaces(s, one)?.[level === 'node' ? 'avoidNodes' : 'avoidZones'].includes(domain));
+      .find((slot) => betterPlaces(s, slot)?.[level === 'node' ? 'avoidNodes' : 'avoidZones'].includes(domain));
     if (slot !== undefined) {
       return { slot, why: `${level} ${domain} holds ${countIn(voters, level, domain)} of ${voters.length} voters` };
     }

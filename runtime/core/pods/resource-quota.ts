@@ -43,7 +43,10 @@ export const fitsAfterRelease = (message: string, { pods, volumes }: Released): 
   const [requested, used, limited] = (EXCEEDED.exec(message) ?? []).slice(1).map(parseAmounts);
   if (requested === undefined) return false;
   return [...requested].every(([resource, amount]) => {
-    const freed = [...pods.map((pod) => podUsage(pod, resource)), ...volumes.map((one) => volumeUsage(one, resource))];
+    const freed = [
+      ...pods.map((pod) => podUsage(pod, resource)),
+      ...volumes.map((volume) => volumeUsage(volume, resource)),
+    ];
     return compare(total([amount, used?.get(resource) ?? '0']), total([limited?.get(resource) ?? '0', ...freed])) <= 0;
   });
 };

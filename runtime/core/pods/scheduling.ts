@@ -58,7 +58,7 @@ const excludingField = (pod: PodSpec, { metadata }: Node, counts: (key: string) 
 };
 
 const excludingTaint = (pod: PodSpec, { spec }: Node): Taint | undefined =>
-  spec?.taints?.find((one) => one.effect !== 'PreferNoSchedule' && !isTransient(one) && !isTolerated(pod, one));
+  spec?.taints?.find((taint) => taint.effect !== 'PreferNoSchedule' && !isTransient(taint) && !isTolerated(pod, taint));
 
 /** Whether the Pod's node selector, node affinity and tolerations allow this node. */
 export const mayRunOn = (pod: PodSpec, node: Node): boolean =>
@@ -76,7 +76,7 @@ export const exceededResource = ({ containers }: PodSpec, { status }: Node): str
 export const isSchedulable = (pod: PodSpec, { spec }: Node): boolean =>
   spec?.unschedulable !== true &&
   (spec?.taints ?? []).every(
-    (one) => !isDrainTaint(one) && (one.effect === 'PreferNoSchedule' || isTolerated(pod, one)),
+    (taint) => !isDrainTaint(taint) && (taint.effect === 'PreferNoSchedule' || isTolerated(pod, taint)),
   );
 
 /**

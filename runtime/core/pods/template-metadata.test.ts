@@ -67,7 +67,7 @@ describe('the restart hash', () => {
       { autoCompactionRetention: '5' },
       { autoCompactionRetention: '5', autoCompactionMode: 'revision' },
     ];
-    const parts = [{}, ...options].map((one) => JSON.stringify(spec({ options: one })));
+    const parts = [{}, ...options].map((variant) => JSON.stringify(spec({ options: variant })));
     assert.equal(new Set(parts).size, parts.length);
   });
 

@@ -96,7 +96,7 @@ const evaluateSnapshotChoice = (
   }
   const [newest] = findSnapshots(s);
   const alternative = newest && offerSnapshot(s, INSTEAD, newest);
-  const named = s.observed.snapshots?.find((one) => one.name === name);
+  const named = s.observed.snapshots?.find((snapshot) => snapshot.name === name);
   if (named === undefined) {
     return refused(
       `spec.recovery.snapshot is ${name}, but this cluster has no complete EtcdSnapshot with that name`,

@@ -64,7 +64,7 @@ const setup = (notation: string, { recovery, status, pod, ...rest }: Change = {}
     ...rest,
     members: observed.members.map((member) => ({
       ...member,
-      pods: member.pods.map((one) => ({ ...one, ...pod?.(one) })),
+      pods: member.pods.map((memberPod) => ({ ...memberPod, ...pod?.(memberPod) })),
     })),
     quorum: {
       ...observed.quorum,
@@ -519,7 +519,7 @@ describe("a recovery from the cluster's own archive", () => {
       const s = setup(LOST, { archive, snapshots: [snapshot('nightly', snapshotAt)] });
       const options = recoveryAdvice(s)?.details?.recoveryOptions ?? [];
       assert.deepEqual(
-        options.map((one) => one.survivor ?? one.snapshot ?? one.archive),
+        options.map((option) => option.survivor ?? option.snapshot ?? option.archive),
         expected,
       );
       assert.equal(buildLossStatus(s, { isLost: true }).furthest?.name, expected[0]);

@@ -97,9 +97,13 @@ export type ArchiveEnd = {
 const findArchiveOrigin = ({ observed: { archive }, quorum, clusterID }: ClusterState): ArchiveEnd | undefined => {
   const { recovered = [], pastRestores = [] } = quorum?.status ?? {};
   const origin = [
-    ...recovered.map((one) => ({ ...one, revision: one.revisionBefore, time: one.lost?.since })),
-    ...pastRestores.map((one) => ({ ...one, revision: one.verified?.revision, time: one.verified?.time })),
-  ].find((one) => one.clusterID === clusterID);
+    ...recovered.map((recovery) => ({ ...recovery, revision: recovery.revisionBefore, time: recovery.lost?.since })),
+    ...pastRestores.map((restore) => ({
+      ...restore,
+      revision: restore.verified?.revision,
+      time: restore.verified?.time,
+    })),
+  ].find((record) => record.clusterID === clusterID);
   if (archive === undefined || origin === undefined || !isRevision(origin.revision)) return undefined;
   const earlierID = historyInURI(origin.uri, archive.location);
   return earlierID === undefined
@@ -163,7 +167,7 @@ export const lastKnownRevision = (s: ClusterState): LastKnownRevision | undefine
       ),
   ];
   return candidates.reduce<LastKnownRevision | undefined>(
-    (best, one) => (best === undefined || one.revision > best.revision ? one : best),
+    (best, candidate) => (best === undefined || candidate.revision > best.revision ? candidate : best),
     undefined,
   );
 };

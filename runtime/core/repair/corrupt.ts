@@ -52,7 +52,7 @@ const reportedByEtcd = (s: ClusterState): readonly Replacement[] => {
     const rejected = alarmed ? s.occupied.filter((slot) => isRejectedByUser(slot, s.occupied)) : [];
     return rejected.flatMap((slot) => replacement(s, slot, 'its EtcdMember was deleted'));
   }
-  const others = hashes.majority.map((one) => one.member.name).join(', ');
+  const others = hashes.majority.map((slot) => slot.member.name).join(', ');
   return [...(alarmed ? hashes.differing : []), ...failingCheck.filter(({ member }) => !member.deleting)].flatMap(
     (slot) => replacement(s, slot, `its data differs from that of ${others}, which agree`),
   );
@@ -117,7 +117,7 @@ export const clearCorruptAlarm: Rule<Listed> = {
       return undefined;
     if (agreement.incomparable.length > 0)
       return agreement.majority.length === 0 ? holdAddition(s, agreement.incomparable) : undefined;
-    const hashes = agreement.reported.map((one) => one.reported).join('; ');
+    const hashes = agreement.reported.map((entry) => entry.reported).join('; ');
     const [first] = agreement.majority;
     if (first === undefined) {
       return {

@@ -35,14 +35,16 @@ const unreadySince = ({ observed }: ClusterState, slot: Slot): Instant => {
  * enough, or an hour of waiting for the user would allow three more repairs.
  */
 const isExpired = (s: ClusterState, { member, lastTime }: RepairRecord): boolean => {
-  const slot = s.slots.find((one) => one.member.name === member);
+  const slot = s.slots.find((slot) => slot.member.name === member);
   if (slot === undefined) return true;
   const healthyFor = unreadySince(s, slot) - Date.parse(lastTime);
   return Number.isNaN(healthyFor) || healthyFor > RESET_AFTER_HEALTHY_MS;
 };
 
 const findRepairRecord = (s: ClusterState, member: string, cause: Reason): RepairRecord | undefined =>
-  s.quorum?.status.repairs?.find((one) => one.member === member && one.cause === cause && !isExpired(s, one));
+  s.quorum?.status.repairs?.find(
+    (repair) => repair.member === member && repair.cause === cause && !isExpired(s, repair),
+  );
 
 export type RepairVerdict =
   | { readonly may: 'begin' }
@@ -93,7 +95,7 @@ export const withRepair = (s: ClusterState, member: string, cause: Reason): Repa
   const retried = s.slots.some((slot) => slot.member.name === member && slot.member.requests.includes('retry'));
   const count = retried ? 1 : (findRepairRecord(s, member, cause)?.count ?? 0) + 1;
   const others = (s.quorum?.status.repairs ?? []).filter(
-    (one) => !(one.member === member && one.cause === cause) && !isExpired(s, one),
+    (repair) => !(repair.member === member && repair.cause === cause) && !isExpired(s, repair),
   );
   return [...others.slice(1 - MAX_RECORDS), { member, cause, count, lastTime: new Date(s.observed.now).toISOString() }];
 };

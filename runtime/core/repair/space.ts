@@ -61,7 +61,9 @@ const measure = (s: ClusterState): readonly Measured[] => (isAdopted(s) ? measur
  */
 const withSmallestInUse = (all: readonly Measured[]): readonly Measured[] => {
   const [least] = all.map(({ space }) => space.inUse).toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0));
-  return least === undefined ? all : all.map((one) => ({ ...one, space: { ...one.space, inUse: least } }));
+  return least === undefined
+    ? all
+    : all.map((measured) => ({ ...measured, space: { ...measured.space, inUse: least } }));
 };
 
 /**
@@ -69,7 +71,8 @@ const withSmallestInUse = (all: readonly Measured[]): readonly Measured[] => {
  */
 export const measureVoters = (s: Listed): readonly Measured[] | undefined => {
   const all = measure(s).filter(({ id }) => isHealthy(s, id));
-  if (!s.observed.membership.value.members.every(({ id }) => all.some((one) => one.id === id))) return undefined;
+  if (!s.observed.membership.value.members.every(({ id }) => all.some((measured) => measured.id === id)))
+    return undefined;
   return withSmallestInUse(all).toSorted(
     (a, b) =>
       Number(a.id === s.leaderID) - Number(b.id === s.leaderID) || a.slot.member.ordinal - b.slot.member.ordinal,

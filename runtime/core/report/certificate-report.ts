@@ -65,7 +65,9 @@ export const certificateStatus = (
 ): Pick<ReportedFields, 'caChange' | 'certificatesExpireAt' | 'clientCA' | 'clientHost'> => {
   const { certificates = [] } = s.observed;
   const first = firstToExpire(certificates);
-  const clientCA = trustBundle(certificates.flatMap((one) => (one.role === 'server' ? trustedCAs(one) : [])));
+  const clientCA = trustBundle(
+    certificates.flatMap((certificate) => (certificate.role === 'server' ? trustedCAs(certificate) : [])),
+  );
   const change = currentCaRotation(s);
   const since = s.quorum?.status.caChange?.since ?? new Date(s.observed.now).toISOString();
   return {

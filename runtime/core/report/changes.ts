@@ -156,7 +156,7 @@ export const observedOutcome = ({ kind, targets, since }: Change, s: ClusterStat
   const { member: failed, time = '' } = s.rollout?.state === 'RolledBack' ? s.rollout.failure : {};
   if (Date.parse(time) > since && targets.some(({ member }) => member === failed)) return 'abandoned';
   const present = targets.flatMap(({ member, incarnation }) => {
-    const slot = s.occupied.find((one) => one.member.name === member && one.incarnation === incarnation);
+    const slot = s.occupied.find((slot) => slot.member.name === member && slot.incarnation === incarnation);
     return slot === undefined || s.quorum?.status.operation?.target === member ? [] : [slot];
   });
   if (present.length === 0) return 'abandoned';

@@ -53,5 +53,8 @@ export const gatewayRemark = (s: ClusterState): string => {
 /** The certificates whose problems make the condition False. The gateway's counts if the user named it or it is in use. */
 export const requiredCertificates = ({ quorum, observed }: ClusterState): readonly ObservedCertificate[] =>
   (observed.certificates ?? []).filter(
-    (one) => one.role !== 'gateway' || quorum?.spec.tls?.client?.source === 'Secret' || inUseOf(one) !== undefined,
+    (certificate) =>
+      certificate.role !== 'gateway' ||
+      quorum?.spec.tls?.client?.source === 'Secret' ||
+      inUseOf(certificate) !== undefined,
   );

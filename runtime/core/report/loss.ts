@@ -20,7 +20,7 @@ const mostRecentSource = (
   [survivor]: EtcdQuorumStatus['survivors'] & object = [],
   [snapshot]: EtcdQuorumStatus['snapshots'] & object = [],
 ): EtcdQuorumStatus['furthest'] => {
-  const [survived, stored] = [survivor, snapshot].map((one) => one && BigInt(one.revision));
+  const [survived, stored] = [survivor, snapshot].map((source) => source && BigInt(source.revision));
   if (archive !== undefined && isArchiveAhead(archive, survived, stored))
     return { kind: 'Archive', name: archive.uri, revision: String(archive.revision) };
   if (survivor !== undefined && (snapshot === undefined || BigInt(survivor.revision) >= BigInt(snapshot.revision))) {

@@ -144,7 +144,7 @@ const alarmReport = (s: ClusterState, slot: Slot): MemberReport | undefined => {
   if (!entry.known || entry.value?.isLearner !== false || pod?.container.state !== 'running') return undefined;
   const alarms = activeAlarms(s);
   if (alarms.some(({ alarm }) => alarm === 'CORRUPT')) {
-    const reported = compareHashes(s)?.reported.find((one) => one.slot === slot)?.reported;
+    const reported = compareHashes(s)?.reported.find((entry) => entry.slot === slot)?.reported;
     const differs =
       compareHashes(s)?.differing.includes(slot) === true ? ', but the majority has a different hash' : '';
     return problem(

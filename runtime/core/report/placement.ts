@@ -34,7 +34,7 @@ const evaluate = (s: ClusterState, voters: readonly Slot[]): ConditionValue => {
   const survives = 'the quorum survives the loss of any one node';
   const [zone] = criticalDomains(locations, 'zone');
   if (zone === undefined)
-    return spread(locations.every((one) => one.zone !== undefined) ? `${survives} or zone` : survives);
+    return spread(locations.every((location) => location.zone !== undefined) ? `${survives} or zone` : survives);
   // Unavailable nodes count too, so that a drain or reboot in another zone does not change the condition.
   return canSpread(locations, 'zone', s.observed.places ?? [])
     ? atRisk(voters, 'zone', zone)

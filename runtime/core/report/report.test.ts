@@ -28,7 +28,7 @@ const condition = (
   status: EtcdQuorumStatus | EtcdMemberStatus | undefined,
   type: string,
 ): { status: string; reason: string; message?: string; lastTransitionTime: string } => {
-  const found = status?.conditions?.find((one) => one.type === type);
+  const found = status?.conditions?.find((condition) => condition.type === type);
   assert.ok(found !== undefined, `missing condition ${type}`);
   return found;
 };

@@ -56,7 +56,7 @@ const tlsGap = (s: ClusterState): Cause | undefined => {
     quorum?.status.takingOver?.peerAutoTLS === true &&
       isAdopted(s) &&
       'accept peers with any certificate, because they were adopted with --peer-auto-tls',
-  ].filter((one) => one !== false);
+  ].filter((problem) => problem !== false);
   return gap === undefined ? undefined : { reason: 'TLSNotEnforced', message: `some members still ${gap}` };
 };
 

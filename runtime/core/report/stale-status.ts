@@ -17,7 +17,7 @@ const UNRESPONSIVE = {
 } as const;
 
 const find = (status: Status, type: ConditionType): Value | undefined =>
-  status.conditions?.find((one) => one.type === type);
+  status.conditions?.find((condition) => condition.type === type);
 
 /** Whether the controller wrote the status last. Crossplane resets `Synced` whenever it reconciles. */
 export const isCorrected = (shown: EtcdClusterStatus): boolean => find(shown, 'Synced')?.reason === UNRESPONSIVE.reason;

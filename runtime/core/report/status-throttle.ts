@@ -13,7 +13,7 @@ type Status = {
 
 const WORDING = ['conditions', 'conditionDetails', 'readyDetails', 'phase', 'decision'];
 
-const conditionOf = ({ conditions }: Status, type: string) => conditions?.find((one) => one.type === type);
+const conditionOf = ({ conditions }: Status, type: string) => conditions?.find((condition) => condition.type === type);
 
 const facts = (status: Status): unknown => [
   Object.fromEntries(Object.entries(status).filter(([field]) => !WORDING.includes(field))),

@@ -63,7 +63,7 @@ const setup = (change: Change = {}, notation = RUNNING): Observed => {
     namespaceTerminating: known(false),
     ...rest,
     restores,
-    members: observed.members.map((one) => ({ ...one, ...member?.(one) })),
+    members: observed.members.map((existing) => ({ ...existing, ...member?.(existing) })),
     quorum: {
       ...observed.quorum,
       spec: { ...observed.quorum.spec, replicas, medium },
@@ -309,8 +309,8 @@ describe('an in-place restore', () => {
   it('does not stop a cluster with an unreachable member until Kubernetes reports its Pod as not ready', () => {
     const withUnreachablePod = (ready: boolean): Change => ({
       status: { restoring: restoring({ verified }) },
-      member: (one) => {
-        const all = { ...one, ...withSeed({ report })(one) };
+      member: (observedMember) => {
+        const all = { ...observedMember, ...withSeed({ report })(observedMember) };
         const unreachableState = { ready, etcd: unknown('no answer') };
         return {
           ...all,
@@ -323,8 +323,8 @@ describe('an in-place restore', () => {
   });
 
   it("rolls back if a member's node is lost while that member is terminating", () => {
-    const member = (one: ObservedMember): Partial<ObservedMember> => {
-      const all = { ...one, ...onNode(notReady, (name) => name === 'demo-1-bbbbb')(one) };
+    const member = (observedMember: ObservedMember): Partial<ObservedMember> => {
+      const all = { ...observedMember, ...onNode(notReady, (name) => name === 'demo-1-bbbbb')(observedMember) };
       return { ...all, pods: all.pods.map((pod) => ({ ...pod, deleting: true, voterRole: false })) };
     };
     const status = { restoring: restoring({ verified, revisionBefore: '57' }), ...cutover('stopping') };
@@ -333,8 +333,8 @@ describe('an in-place restore', () => {
   });
 
   it('finishes without waiting for Pods and volumes on a lost node', () => {
-    const left = (one: ObservedMember): Partial<ObservedMember> => {
-      const all = { ...one, ...onNode(notReady, isSeed, 'running')(one) };
+    const left = (observedMember: ObservedMember): Partial<ObservedMember> => {
+      const all = { ...observedMember, ...onNode(notReady, isSeed, 'running')(observedMember) };
       const terminating = <T extends { name: string }>(thing: T): T =>
         thing.name.includes('zzzzz') ? { ...thing, deleting: true } : thing;
       return { ...all, pods: all.pods.map(terminating), volumes: all.volumes.map(terminating) };

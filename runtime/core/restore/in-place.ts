@@ -269,7 +269,7 @@ const begin = (s: Listed): Step | undefined => {
   if (!etcdCluster.known || !etcdCluster.value.exists || etcdCluster.value.deleting || !namespaceTerminating.known)
     return undefined;
   const slot = s.occupied.find(
-    (one) => !one.member.deleting && !isRefused(one) && checkMemberSpecs([one]) === undefined,
+    (slot) => !slot.member.deleting && !isRefused(slot) && checkMemberSpecs([slot]) === undefined,
   );
   if (slot === undefined) return undefined;
   return {

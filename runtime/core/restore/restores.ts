@@ -110,7 +110,7 @@ export const findRestoreBlocker = (
     );
   }
   if (restore.clusterID !== clusterID) {
-    const done = pastRestores.some((one) => one.outcome === 'Complete' && one.lostClusterID === restore.clusterID);
+    const done = pastRestores.some((past) => past.outcome === 'Complete' && past.lostClusterID === restore.clusterID);
     return refused(
       done
         ? `spec.clusterID is ${restore.clusterID}, which an earlier restore has already replaced; the running cluster is ${clusterID}`
@@ -170,8 +170,11 @@ const isFinished = ({ phase }: ObservedRestore): boolean => phase === 'Complete'
 export const nextRestore = (s: ClusterState): ObservedRestore | undefined => {
   const past = s.quorum?.status.pastRestores ?? [];
   return (s.observed.restores ?? [])
-    .filter((one) => !isFinished(one) && !one.deleting && !past.some(({ restoreUID }) => restoreUID === one.uid))
-    .filter((one) => findRestoreBlocker(one, s.quorum, s.observed.agentImage) === undefined)
+    .filter(
+      (restore) =>
+        !isFinished(restore) && !restore.deleting && !past.some(({ restoreUID }) => restoreUID === restore.uid),
+    )
+    .filter((restore) => findRestoreBlocker(restore, s.quorum, s.observed.agentImage) === undefined)
     .toSorted((a, b) => a.createdAt - b.createdAt || (a.name < b.name ? -1 : 1))[0];
 };
 
@@ -186,4 +189,4 @@ export const isStillRequested = ({ restores = [] }: Observed, { restoreUID }: Re
 export const isReferencedByRestore = (
   { restores = [] }: Pick<Observed, 'restores'>,
   clusterID: string | undefined,
-): boolean => restores.some((one) => one.clusterID === clusterID && one.phase !== 'Failed');
+): boolean => restores.some((restore) => restore.clusterID === clusterID && restore.phase !== 'Failed');

@@ -144,7 +144,7 @@ export const backupsPod = (
 export const agentSettings = ({ spec }: Pod): Pick<EtcdSnapshotStatus, 'agentImage' | 'storeProxy'> | undefined => {
   const agent = spec?.containers.find(({ env }) => env?.some(({ name }) => name === ARCHIVER_REQUEST_ENV));
   if (agent === undefined) return undefined;
-  const env = new Map(agent.env?.map((one) => [one.name, one]));
+  const env = new Map(agent.env?.map((variable) => [variable.name, variable]));
   const url = env.get('HTTPS_PROXY')?.value;
   const rest = omitUndefined({
     noProxy: env.get('NO_PROXY')?.value,

@@ -56,7 +56,9 @@ const remainder = ({ below, ...rest }: Group): Prefix => {
 const splitGroup = (group: Group, depth: number, sizeBytes: number): readonly Prefix[] => {
   const { below, ...total } = group;
   const isLeaf = below.length === 0 || (depth >= DEFAULT_DEPTH && group.sizeBytes < DOMINANT_SHARE * sizeBytes);
-  const found = isLeaf ? [total] : [remainder(group), ...below.flatMap((one) => splitGroup(one, depth + 1, sizeBytes))];
+  const found = isLeaf
+    ? [total]
+    : [remainder(group), ...below.flatMap((subgroup) => splitGroup(subgroup, depth + 1, sizeBytes))];
   return found.filter(({ keys }) => keys > 0);
 };
 

@@ -34,7 +34,7 @@ export const keysCondition = (needs: readonly KeyNeed[]): ConditionValue | undef
     );
     return message === undefined ? undefined : { status: 'Unknown', reason: 'BackupPending', message };
   }
-  const missing = needs.filter((one) => one.secret.name === secret.name && isMissing(one));
+  const missing = needs.filter((need) => need.secret.name === secret.name && isMissing(need));
   const snapshots = missing.flatMap(({ snapshot }) => snapshot ?? []).toSorted();
   const affected = [
     snapshots.length === 1 && `snapshot ${snapshots[0]}`,

@@ -93,7 +93,8 @@ describe('the restore test Job', () => {
   test('starts an etcd that only its own Pod can reach, and keeps all revisions', () => {
     const pod = podOf()?.spec;
     const args = (pod?.initContainers ?? []).flatMap(({ command }) => command ?? []);
-    for (const arg of args.filter((one) => one.startsWith('--listen'))) assert.match(arg, /=http:\/\/127\.0\.0\.1:/);
+    for (const arg of args.filter((argument) => argument.startsWith('--listen')))
+      assert.match(arg, /=http:\/\/127\.0\.0\.1:/);
     assert.ok(!args.some((arg) => arg.startsWith('--bump-revision')));
   });
 

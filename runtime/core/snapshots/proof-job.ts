@@ -119,7 +119,9 @@ const wouldBeRetained = (
   isNamedByUser: boolean,
   classes: readonly StorageClass[],
 ): boolean => {
-  const found = classes.filter((one) => (name === undefined ? isDefaultClass(one) : one.metadata?.name === name));
+  const found = classes.filter((storageClass) =>
+    name === undefined ? isDefaultClass(storageClass) : storageClass.metadata?.name === name,
+  );
   return found.length === 0 ? !isNamedByUser : found.some(({ reclaimPolicy }) => reclaimPolicy === 'Retain');
 };
 

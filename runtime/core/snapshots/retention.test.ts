@@ -145,8 +145,14 @@ describe('retention', () => {
     while (monday.getUTCDay() !== 1) monday.setTime(monday.getTime() - DAY);
     return monday.toISOString().slice(0, 10);
   };
-  const firstOfEach = (newestFirst: readonly StoredSnapshot[], name: (one: StoredSnapshot) => string, count: number) =>
-    newestFirst.filter((one, at) => newestFirst.findIndex((other) => name(other) === name(one)) === at).slice(0, count);
+  const firstOfEach = (
+    newestFirst: readonly StoredSnapshot[],
+    name: (snapshot: StoredSnapshot) => string,
+    count: number,
+  ) =>
+    newestFirst
+      .filter((snapshot, at) => newestFirst.findIndex((other) => name(other) === name(snapshot)) === at)
+      .slice(0, count);
 
   test('keeps exactly what the keep rules select', () => {
     fc.assert(
@@ -162,7 +168,7 @@ describe('retention', () => {
         const { keep } = selectRetained(stored, of, by, now);
         assert.deepEqual(
           keep,
-          newestFirst.filter((one) => promised.has(one)),
+          newestFirst.filter((snapshot) => promised.has(snapshot)),
         );
       }),
     );
@@ -179,7 +185,7 @@ describe('retention', () => {
         const total = keep.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0n);
         if (maxTotalBytes !== undefined && others.length > 0) assert.ok(total <= maxTotalBytes);
         const young = selectRetained(stored, of, keepers, now).keep.filter(
-          (one) => one === newest || now - one.takenAt <= maxAgeMs,
+          (snapshot) => snapshot === newest || now - snapshot.takenAt <= maxAgeMs,
         );
         assert.deepEqual(keep, young.slice(0, keep.length), 'the oldest are deleted first');
         const next = young[keep.length];

@@ -38,18 +38,18 @@ const DAY_MS = 86_400_000;
 
 const dayOf = ({ takenAt }: StoredSnapshot): number => Math.floor(takenAt / DAY_MS);
 /** ISO weeks start on Monday, and the epoch was a Thursday. */
-const weekOf = (one: StoredSnapshot): number => Math.floor((dayOf(one) + 3) / 7);
+const weekOf = (snapshot: StoredSnapshot): number => Math.floor((dayOf(snapshot) + 3) / 7);
 
 /** The newest snapshot of each group, for the `count` latest groups. */
 const newestOfEach = (
   newestFirst: readonly StoredSnapshot[],
-  groupOf: (one: StoredSnapshot) => number,
+  groupOf: (snapshot: StoredSnapshot) => number,
   count: number | undefined,
 ): readonly StoredSnapshot[] => {
   const groups = new Map<number, StoredSnapshot>();
-  for (const one of newestFirst) {
-    const group = groupOf(one);
-    if (!groups.has(group)) groups.set(group, one);
+  for (const snapshot of newestFirst) {
+    const group = groupOf(snapshot);
+    if (!groups.has(group)) groups.set(group, snapshot);
   }
   return [...groups.values()].slice(0, count ?? 0);
 };
@@ -71,7 +71,7 @@ export const selectRetained = <T extends StoredSnapshot>(
   const own = stored
     .filter(({ schedule, clusterUID }) => schedule === of.schedule && clusterUID === of.clusterUID)
     .toSorted(newerFirst);
-  const complete = own.filter((one) => one.complete);
+  const complete = own.filter((snapshot) => snapshot.complete);
   const readable = complete.filter(({ locked }) => locked !== true);
   const [newest, ...others] = [...readable, ...complete.filter(({ locked }) => locked === true)];
   if (newest === undefined) return { keep: [], remove: [] };
@@ -90,16 +90,16 @@ export const selectRetained = <T extends StoredSnapshot>(
   const keep = [newest];
   let total = newest.sizeBytes;
   let full = false;
-  for (const one of others) {
-    if (!wanted.has(one)) continue;
+  for (const snapshot of others) {
+    if (!wanted.has(snapshot)) continue;
     // If the clock was set back, the age is negative and the snapshot counts as new.
-    if (maxAgeMs !== undefined && now - one.takenAt > maxAgeMs) continue;
+    if (maxAgeMs !== undefined && now - snapshot.takenAt > maxAgeMs) continue;
     // Once a snapshot does not fit, delete all older ones too, even small ones, so that the history has no gaps.
-    full ||= maxTotalBytes !== undefined && total + one.sizeBytes > maxTotalBytes;
+    full ||= maxTotalBytes !== undefined && total + snapshot.sizeBytes > maxTotalBytes;
     if (full) continue;
-    total += one.sizeBytes;
-    keep.push(one);
+    total += snapshot.sizeBytes;
+    keep.push(snapshot);
   }
   const kept = new Set(keep);
-  return { keep: keep.toSorted(newerFirst), remove: own.filter((one) => !kept.has(one)) };
+  return { keep: keep.toSorted(newerFirst), remove: own.filter((snapshot) => !kept.has(snapshot)) };
 };

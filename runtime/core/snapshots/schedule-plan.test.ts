@@ -43,7 +43,7 @@ const snapshot = (name: string, phase: EtcdSnapshotStatus['phase'], created: str
 });
 const stepOf = (change: Partial<ScheduleObserved>): string => planSchedule(observed(change)).step.do;
 const reasonOf = (change: Partial<ScheduleObserved>, type: string): string | undefined =>
-  planSchedule(observed(change)).status?.conditions?.find((one) => one.type === type)?.reason;
+  planSchedule(observed(change)).status?.conditions?.find((condition) => condition.type === type)?.reason;
 
 describe('a schedule', () => {
   test('starts a snapshot at the scheduled time and names it after that time', () => {
@@ -239,11 +239,11 @@ type Proof = NonNullable<EtcdSnapshotStatus['proof']>;
 
 describe("a schedule's restore tests", () => {
   const every = (n: number) => ({ ...observed().spec, proof: { every: n } });
-  const withProof = (one: ScheduledSnapshot, proof?: Partial<Proof>): ScheduledSnapshot => ({
-    ...one,
+  const withProof = (snapshot: ScheduledSnapshot, proof?: Partial<Proof>): ScheduledSnapshot => ({
+    ...snapshot,
     proofRequest: proof?.request ?? 'schedule',
     status: {
-      ...one.status,
+      ...snapshot.status,
       ...(proof === undefined
         ? {}
         : {
@@ -453,7 +453,10 @@ describe('a schedule whose last snapshot is obsolete', () => {
     },
   };
 
-  const moved = { ...after({}), snapshots: after({}).snapshots?.map((one) => ({ ...one, outdated: true })) ?? [] };
+  const moved = {
+    ...after({}),
+    snapshots: after({}).snapshots?.map((snapshot) => ({ ...snapshot, outdated: true })) ?? [],
+  };
 
   for (const [why, change] of Object.entries({
     'a change of the destination': moved,
@@ -549,7 +552,10 @@ describe('a failed scheduled snapshot', () => {
     const earlier = ['09:00:00', '10:00:00', '11:00:00'].map((time) => failed(time));
     assert.equal(stepOf(daily('12:03:00', ...earlier, first)), 'Wait');
     assert.equal(stepOf(daily('12:03:00', ...earlier, snapshot('good', 'Complete', '11:30:00'), first)), 'Begin');
-    assert.equal(stepOf(daily('12:03:00', ...[...earlier, first].map((one) => ({ ...one, outdated: true })))), 'Begin');
+    assert.equal(
+      stepOf(daily('12:03:00', ...[...earlier, first].map((snapshot) => ({ ...snapshot, outdated: true })))),
+      'Begin',
+    );
   });
 
   test('is not retried while suspended, or once a later snapshot runs or has succeeded', () => {

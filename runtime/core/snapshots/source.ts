@@ -61,7 +61,7 @@ export const rankSources = (
   );
   // A member that is reachable at two URLs must not confirm itself.
   const [best, ...others] = sorted.filter(
-    (one) => one === sorted.find(({ status }) => status.memberId === one.status.memberId),
+    (source) => source === sorted.find(({ status }) => status.memberId === source.status.memberId),
   );
   if (best !== undefined) return [best, ...others];
   return { none: rejected.length === 0 ? 'no members found' : rejected.join('; ') };
@@ -80,7 +80,7 @@ const isSmall = ({ status }: Source): boolean => status.dbSizeInUse <= MAX_HASHE
 
 /** The members whose hashes are cheap and comparable with the first one's. etcd has changed it in patch releases. */
 export const hashableSources = (first: Source, all: readonly Source[]): readonly Source[] =>
-  isSmall(first) ? all.filter((one) => isSmall(one) && one.status.version === first.status.version) : [];
+  isSmall(first) ? all.filter((source) => isSmall(source) && source.status.version === first.status.version) : [];
 
 export type MemberHash = Source & { readonly hash: EtcdHashKv };
 
@@ -89,4 +89,6 @@ const isSameHash = (a: EtcdHashKv, b: EtcdHashKv): boolean =>
 
 /** The first members with the same data. Two are enough, because independent damage does not produce equal hashes. */
 export const findAgreement = (hashes: readonly MemberHash[]): readonly MemberHash[] | undefined =>
-  hashes.map((one) => hashes.filter(({ hash }) => isSameHash(hash, one.hash))).find((group) => group.length > 1);
+  hashes
+    .map((memberHash) => hashes.filter(({ hash }) => isSameHash(hash, memberHash.hash)))
+    .find((group) => group.length > 1);

@@ -32,7 +32,7 @@ describe('a manifest', () => {
   });
 
   test('is rejected if a field is missing', () => {
-    for (const field of Object.keys(manifest).filter((one) => !OPTIONAL.includes(one))) {
+    for (const field of Object.keys(manifest).filter((key) => !OPTIONAL.includes(key))) {
       const { [field as keyof SnapshotManifest]: _, ...rest } = manifest;
       assert.throws(() => parseManifest(JSON.stringify(rest)), new RegExp(field), field);
     }

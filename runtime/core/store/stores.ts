@@ -31,7 +31,7 @@ export type InvalidLocation = {
  * revalidate stored ones, and a newer CRD may have a kind of store that this controller does not support.
  */
 export const readLocation = (fields: StoreFields): StoreLocation | InvalidLocation => {
-  const [kind, ...others] = STORE_KINDS.filter((one) => fields[one] !== undefined);
+  const [kind, ...others] = STORE_KINDS.filter((storeKind) => fields[storeKind] !== undefined);
   if (kind === undefined || others.length > 0) {
     const kinds = `${STORE_KINDS.slice(0, -1).join(', ')} and ${STORE_KINDS.at(-1)}`;
     const why = `must have exactly one of ${kinds}; set the one you want and remove the others`;

@@ -78,9 +78,9 @@ const PASSWORD = { enabled: true, rootCredentialsSecretName: 'root' };
 
 const resultForSize = (dbSize: bigint): string => {
   const volumeClaimTemplate = { metadata: {}, spec: { resources: { requests: { storage: '1Gi' } } } };
-  const members = parseObserved('want 3\nslot 0').members.map((one) => ({
-    ...one,
-    spec: { ...one.spec, volumeClaimTemplate },
+  const members = parseObserved('want 3\nslot 0').members.map((member) => ({
+    ...member,
+    spec: { ...member.spec, volumeClaimTemplate },
   }));
   return resultFor({ members, ...endpoints(endpoint('a1'), endpoint('b1', { dbSize }), endpoint('c1')) });
 };

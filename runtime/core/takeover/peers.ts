@@ -55,4 +55,4 @@ export const peerProblem = (
       peerURLs.map((url) => urlProblem(name, url, spec.tls?.peer !== undefined)),
     ),
     ...oldPeers.map((peer) => nameProblem(peer) ?? trustProblem(peer, spec.takeover?.peerAutoTLS === true)),
-  ].find((one) => one !== undefined);
+  ].find((problem) => problem !== undefined);

@@ -47,7 +47,7 @@ export const lostWithOldMembers = (s: Unlisted): Step | undefined => {
   const withLeader = all.filter(({ answer }) => answer?.leaderId !== undefined).length;
   // An unresponsive member whose Pod is ready may only be cut off from the controller.
   const cutOff = statefulSetMembers(s).filter(
-    ({ id, serving }) => serving && old.some((one) => one.id === id && one.answer === undefined),
+    ({ id, serving }) => serving && old.some((oldMember) => oldMember.id === id && oldMember.answer === undefined),
   );
   if (withLeader + cutOff.length >= majority(all.length)) return undefined;
   const unselected = selectorProblem(s);

@@ -47,7 +47,7 @@ const remainingMembers = (s: ClusterState, { oldMembers }: TakeoverRecord): Take
   const countsDowntime = s.observed.membership.known && !isSuspended(s);
   return statefulSetMembers(s).map((member) => {
     const { id, name: pod, serving: ready, downSince = new Date(s.observed.now).toISOString() } = member;
-    const { name = pod, lostData } = oldMembers.find((one) => one.id === id) ?? {};
+    const { name = pod, lostData } = oldMembers.find((oldMember) => oldMember.id === id) ?? {};
     return {
       id,
       name,
@@ -63,7 +63,7 @@ const remainingMembers = (s: ClusterState, { oldMembers }: TakeoverRecord): Take
 /** Members that a user or a start script has added again, under a new ID, in a Pod of the StatefulSet. */
 const rejoinedMembers = (s: ClusterState): TakeoverRecord['oldMembers'] =>
   findUnknownMembers(s).flatMap(({ id, name, isLearner }) => {
-    const pod = s.observed.oldPods?.find((one) => one.name === oldMemberPod(s, id));
+    const pod = s.observed.oldPods?.find((oldPod) => oldPod.name === oldMemberPod(s, id));
     return pod === undefined || isLearner ? [] : [{ id, name, pod: pod.name }];
   });
 

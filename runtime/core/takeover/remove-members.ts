@@ -97,7 +97,7 @@ const CLIENT_DRAIN_MS = 3_000;
  */
 const podBehindService = (s: ClusterState, entry: EtcdMember): ObservedForeign | undefined => {
   const name = oldMemberPod(s, entry.id) ?? entry.name;
-  return s.observed.foreign.find((one) => one.kind === 'Pod' && one.name === name);
+  return s.observed.foreign.find((object) => object.kind === 'Pod' && object.name === name);
 };
 
 export const continueOldMemberRemoval = (

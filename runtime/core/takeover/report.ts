@@ -14,7 +14,7 @@ const describeProblem = (s: ClusterState, member: StatefulSetMember): string | u
   if (isOutOfMemory(member)) return 'it ran out of memory; raise spec.resources.limits.memory';
   if (!pod.ready) return 'its Pod is not ready';
   if (isPartitioned) return 'it has no leader';
-  const endpoint = knownOr(s.observed.oldMembers, []).find((one) => one.name === name);
+  const endpoint = knownOr(s.observed.oldMembers, []).find((oldMember) => oldMember.name === name);
   if (endpoint === undefined) return 'it is not an endpoint of the Service in spec.takeover';
   return endpoint.etcd.known ? undefined : `it does not respond to the operator (${endpoint.etcd.why})`;
 };

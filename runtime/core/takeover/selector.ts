@@ -16,7 +16,8 @@ export const selectorProblem = (
   const pods = statefulSetMembers(s).flatMap(({ pod }) => (pod?.deleting === false && pod.ips.length > 0 ? [pod] : []));
   // A Pod that has just started becomes an endpoint a moment after it has an address.
   const isConclusive = pods.length > 1 || pods.some(({ ready }) => ready);
-  if (!isConclusive || pods.some(({ name }) => endpoints.value.some((one) => one.name === name))) return undefined;
+  if (!isConclusive || pods.some(({ name }) => endpoints.value.some((endpoint) => endpoint.name === name)))
+    return undefined;
   const service = oldService(s.quorum, cluster);
   return {
     message: `Service ${service} is missing or no longer selects the Pods of StatefulSet ${statefulSet}, so they have lost their DNS names. Restart none of them, because it could not rejoin. Give the Service the StatefulSet's selector again`,

@@ -28,7 +28,7 @@ export const statefulSetProblem = (
   if (statefulSet === undefined) return undefined;
   const names = new Set(members.map(({ name }) => name));
   for (const name of names) {
-    const pod = s.observed.oldPods?.find((one) => one.name === name);
+    const pod = s.observed.oldPods?.find((oldPod) => oldPod.name === name);
     if (pod === undefined)
       return `${name} is not a Pod of StatefulSet ${statefulSet}; correct spec.takeover.statefulSet`;
     if (pod.ordinal >= names.size)

@@ -25,7 +25,7 @@ export const labelOldPods: Rule<Recorded> = {
     const members = statefulSetMembers(s);
     for (const { name, uid, ips, role, deleting, cluster = s.observed.cluster } of s.observed.oldPods ?? []) {
       if (deleting || cluster !== s.observed.cluster) continue;
-      const member = members.find((one) => one.name === name);
+      const member = members.find((member) => member.name === name);
       const leaves = member === undefined || member.hasWrongData;
       // The endpoint may still have the address of the previous Pod with this name.
       const joins =

@@ -50,7 +50,7 @@ const annotationPatch = (s: Listed, slot: Slot): Readonly<Record<string, string 
   });
   const desired = desiredAnnotations(s, slot);
   if (desired === undefined) return {};
-  const own = Object.entries(desired).filter(([key]) => ownKeys.some((one) => one === key));
+  const own = Object.entries(desired).filter(([key]) => ownKeys.some((ownKey) => ownKey === key));
   const next = [
     ...ownKeys.map((key) => [key, desired[key]] as const),
     [ANNOTATIONS.eviction, own.length === 0 ? undefined : JSON.stringify(Object.fromEntries(own))] as const,

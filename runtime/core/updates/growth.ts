@@ -79,7 +79,8 @@ export const growStorage: Rule<Listed> = {
     if (slot === undefined || voters === undefined || first === undefined) return undefined;
     const { member } = slot;
     const isUnderWay = s.occupied.some(
-      (one) => !isRendered(s, one.member) || isOutdated(one) || (volumeBytes(one) ?? 0) < bytesOf(sizeOf(one.member)),
+      (slot) =>
+        !isRendered(s, slot.member) || isOutdated(slot) || (volumeBytes(slot) ?? 0) < bytesOf(sizeOf(slot.member)),
     );
     if (isUnderWay || s.quorum.status.operation !== undefined) return undefined;
     const limit = Math.min(quotaOf(member), databaseLimitOfVolume(bytesOf(sizeOf(member))));

@@ -33,7 +33,7 @@ export const recordedRebalance = (s: Listed): Move | undefined => {
   const { surge } = s.quorum.status;
   if (surge?.purpose !== 'Rebalance' || s.quorum.spec.rebalance !== true) return undefined;
   if (activeSurge(s) === undefined && memberToRebalance(s) === undefined) return undefined;
-  const slot = s.occupied.find((one) => one.member.name === surge.member && one.incarnation === surge.incarnation);
+  const slot = s.occupied.find((slot) => slot.member.name === surge.member && slot.incarnation === surge.incarnation);
   return slot && { slot, purpose: 'Rebalance', why: surge.why };
 };
 

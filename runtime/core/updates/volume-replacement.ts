@@ -37,7 +37,7 @@ export const volumeShortfall = (s: ClusterState): string | undefined => {
   if (slot === undefined || bytes === undefined) return undefined;
   const quota = slot.member.spec.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA;
   const limit = Math.min(quota, databaseLimitOfVolume(bytes));
-  return s.occupied.flatMap((one) => spaceOf(one) ?? []).every(({ size }) => fitsQuota(Number(size), limit))
+  return s.occupied.flatMap((slot) => spaceOf(slot) ?? []).every(({ size }) => fitsQuota(Number(size), limit))
     ? undefined
     : `the volumes are not replaced, because the database exceeds 80% of the ${formatBytes(BigInt(limit))} that the quota and volumes of ${requestedSize(slot)} allow: compact and defragment it, or raise spec.storage.size and the quota`;
 };

@@ -21,6 +21,6 @@ export const nextChange = <T extends PendingWork>(
     Number(b.removes) - Number(a.removes) ||
     b.since - a.since;
   let best: T | undefined;
-  for (const one of pending) if (best === undefined || compare(one, best) < 0) best = one;
+  for (const item of pending) if (best === undefined || compare(item, best) < 0) best = item;
   return best;
 };

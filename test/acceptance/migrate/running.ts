@@ -17,10 +17,10 @@ import { AENIX_CRD, aenix, bitnami, certificates, cozystack, createAll, object, 
 const siteOf = (ns: TestNamespace): Site => ({
   namespace: ns.namespace,
   version: OLDER_VERSION,
-  create: async (one) => {
+  create: async (object) => {
     // The other operator would have created its EtcdMembers before this one's admission policy existed.
-    const as = one.kind === 'EtcdMember' ? [`--as=${OPERATOR_ACCOUNTS[0]}`] : [];
-    return JSON.parse(await ns.kubectl(['create', ...as, '-o', 'json', '-f', '-'], { input: JSON.stringify(one) }));
+    const as = object.kind === 'EtcdMember' ? [`--as=${OPERATOR_ACCOUNTS[0]}`] : [];
+    return JSON.parse(await ns.kubectl(['create', ...as, '-o', 'json', '-f', '-'], { input: JSON.stringify(object) }));
   },
 });
 
@@ -112,7 +112,7 @@ export const installBitnami = async (
   await writeFile(
     join(chart, 'templates', 'all.yaml'),
     bitnami(siteOf(ns), { jwtKey })
-      .map((one) => stringify(one, { aliasDuplicateObjects: false }))
+      .map((object) => stringify(object, { aliasDuplicateObjects: false }))
       .join('---\n'),
   );
   await run(['helm', 'install', 'mydb', chart], { env });

@@ -140,7 +140,7 @@ const workload = (
 ];
 
 export const createAll = async (site: Site, objects: readonly Manifest[]): Promise<void> => {
-  for (const one of objects) await site.create(one);
+  for (const object of objects) await site.create(object);
 };
 
 /** The Secrets `server`, which has none of the new names, and `client`, which logs in as root. */
@@ -393,7 +393,7 @@ export const cozystack = async (site: Site, isAdopted: boolean): Promise<void> =
     await site.create(
       headless(HEADLESS, OF_OPERATOR, {
         labels: OF_OPERATOR,
-        ownerReferences: members.flatMap((one) => ownedBy(one, false)),
+        ownerReferences: members.flatMap((member) => ownedBy(member, false)),
       }),
     );
 };

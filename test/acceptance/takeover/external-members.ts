@@ -35,7 +35,7 @@ const flagsOf = (ip: string, all: readonly string[]): string[] => [
   `--name=${ip}`,
   ...['listen', 'advertise'].map((what) => `--${what}-client-urls=https://${ip}:${PORTS.client}`),
   ...['listen', 'initial-advertise'].map((what) => `--${what}-peer-urls=http://${ip}:${PORTS.peer}`),
-  `--initial-cluster=${all.map((one) => `${one}=http://${one}:${PORTS.peer}`)}`,
+  `--initial-cluster=${all.map((host) => `${host}=http://${host}:${PORTS.peer}`)}`,
   '--cert-file=tls.crt',
   '--key-file=tls.key',
 ];

@@ -51,7 +51,7 @@ export const applySecrets = ({ apply, namespace }: TestNamespace): Promise<void>
     'as-root': root,
   };
   return apply(
-    ...Object.entries(identities).map(([name, one]) => tlsSecret(name, one, ca.certificate)),
+    ...Object.entries(identities).map(([name, identity]) => tlsSecret(name, identity, ca.certificate)),
     passwordSecret('secret'),
   );
 };

@@ -103,7 +103,7 @@ const composeClusters = async (fleet: Fleet, prefix: string, size: number): Prom
     namespace: `${prefix}-${Math.floor(n / PER_NAMESPACE)}`,
     name: `etcd${n}`,
   })).filter(({ namespace, name }) => fleet.quorums.get(namespace, name)?.status === undefined);
-  for (const namespace of new Set(missing.map((one) => one.namespace))) await createNamespace(fleet, namespace);
+  for (const namespace of new Set(missing.map((cluster) => cluster.namespace))) await createNamespace(fleet, namespace);
   const members = startWatchCache({ kube, resource: resources.etcdmembers, index: clusterOfMember });
   await forEachConcurrently(missing, async ({ n, namespace, name }) => {
     if (isPaused(clusters.get(namespace, name))) return;

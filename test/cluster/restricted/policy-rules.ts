@@ -38,7 +38,7 @@ function portOf({ protocol = 'TCP', port = 0, endPort }: NetworkPolicyPort): str
 }
 
 /** An empty list of peers or ports matches all. */
-const expand = <T>(list: readonly T[] | undefined, each: (one: T) => string | string[]): (string | undefined)[] =>
+const expand = <T>(list: readonly T[] | undefined, each: (item: T) => string | string[]): (string | undefined)[] =>
   list === undefined || list.length === 0 ? [undefined] : list.flatMap(each);
 
 export function allowances(pod: Pod, direction: Direction, { policies, pods }: Network): Allowance[] {
@@ -57,7 +57,7 @@ export function allowances(pod: Pod, direction: Direction, { policies, pods }: N
         : (spec?.egress ?? []).map(({ to, ports }) => ({ peers: to, ports })),
     )
     .flatMap(({ peers, ports }) =>
-      expand(peers, (one) => addressesOf(one, namespace, pods)).flatMap((peer) =>
+      expand(peers, (peer) => addressesOf(peer, namespace, pods)).flatMap((peer) =>
         expand(ports, portOf).map((port) => ({ peer, port })),
       ),
     );

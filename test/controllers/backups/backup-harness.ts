@@ -240,7 +240,9 @@ export const createBackupHarness = (start: string) => {
       takenAt: new Date(now).toISOString(),
     };
     const key = artifactKey(undefined, manifest);
-    const claim = job.spec?.template.spec?.volumes?.find((one) => one.persistentVolumeClaim)?.persistentVolumeClaim;
+    const claim = job.spec?.template.spec?.volumes?.find(
+      (volume) => volume.persistentVolumeClaim,
+    )?.persistentVolumeClaim;
     const uri = `${claim === undefined ? 's3://b' : `pvc://${claim.claimName}`}/${key}`;
     const report: AgentReport | ProofReport =
       proof && outcome.proof !== 'hangs'

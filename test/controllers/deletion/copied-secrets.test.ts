@@ -39,13 +39,19 @@ const credentials = (harness: Harness): Map<string, string> =>
 const holding = (harness: Harness, original: ReadonlyMap<string, string>): string[] =>
   secrets(harness).flatMap(({ metadata, data = {} }) =>
     Object.entries(data).flatMap(([key, value]) =>
-      [...original.keys()].some((one) => atob(value).includes(one)) ? `${metadata.name} ${key}` : [],
+      [...original.keys()].some((originalValue) => atob(value).includes(originalValue))
+        ? `${metadata.name} ${key}`
+        : [],
     ),
   );
 
 const withoutAnnotation = (harness: Harness): void => {
   for (const { metadata } of secrets(harness))
-    harness.change(resources.secrets, metadata.name, (one) => delete one.metadata.annotations?.[ANNOTATIONS.namespace]);
+    harness.change(
+      resources.secrets,
+      metadata.name,
+      (secret) => delete secret.metadata.annotations?.[ANNOTATIONS.namespace],
+    );
 };
 
 /** Gives the cluster an EtcdUser in `production`, and returns a function that copies it and its Secrets. */

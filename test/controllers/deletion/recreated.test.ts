@@ -42,7 +42,7 @@ const outcome = (object: { status?: { phase?: string; conditions?: { reason: str
 
 describe('a recreated EtcdSnapshot', () => {
   const jobsCreated = ({ writes }: BackupHarness): number =>
-    writes.filter((one) => one.startsWith('create jobs')).length;
+    writes.filter((write) => write.startsWith('create jobs')).length;
   const withSnapshot = async (): Promise<BackupHarness> => {
     const harness = createBackupHarness('2026-11-30T08:10:00Z');
     harness.outcome.proof = { done: false, reason: 'Different', message: 'another hash' };

@@ -127,7 +127,7 @@ it(
   withManaged(async (harness) => {
     await addUserAndFormerSecrets(harness);
     // Without its copy of the password, the controller logs in with its certificate.
-    for (const name of names(harness).filter((one) => !one.endsWith('-ca-tls'))) {
+    for (const name of names(harness).filter((secretName) => !secretName.endsWith('-ca-tls'))) {
       harness.remove(resources.secrets, name);
       await harness.advance(5_000);
     }

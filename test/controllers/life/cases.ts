@@ -28,7 +28,7 @@ const casesOf = (feature: string, event: Event, cell: Cell): readonly Case[] => 
       const operation: Operation = OPERATIONS[name];
       const hasAsked = await runCell(operation, HAPPENINGS[event], operation.moments[moment]);
       // The outcome is stated only for the moments in the table.
-      const isListed = cell.at.some((one) => one[0] === name && one[1] === moment);
+      const isListed = cell.at.some((point) => point[0] === name && point[1] === moment);
       assert.ok(!hasAsked || !isListed || cell.outcome === 'asks', 'the operation needs no decision');
     },
   ]);

@@ -167,7 +167,9 @@ const growth: Operation<'expansion' | 'rollout'> = {
     await startCluster(life, { version: '3.5.35', storage, options: { quotaBackendBytes: GROWN_QUOTA / 2 } });
     const filled = new Set<string>();
     const fill = (): void => {
-      for (const { metadata } of harness.volumes.filter((one) => hasServed(one) && !filled.has(one.metadata.name))) {
+      for (const { metadata } of harness.volumes.filter(
+        (volume) => hasServed(volume) && !filled.has(volume.metadata.name),
+      )) {
         filled.add(metadata.name);
         harness.etcd.fragment(metadata.uid, BigInt(DATA_BYTES), { counted: false });
       }

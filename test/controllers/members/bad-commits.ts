@@ -82,7 +82,7 @@ const watchSpread = (harness: Harness) =>
   });
 
 const deleteHealthyPod = (harness: Harness) => {
-  const pod = memberPods(harness).find((one) => failureOf(one) === undefined && !one.metadata.deletionTimestamp);
+  const pod = memberPods(harness).find((pod) => failureOf(pod) === undefined && !pod.metadata.deletionTimestamp);
   if (pod !== undefined) harness.remove(resources.pods, pod.metadata.name);
 };
 
@@ -153,7 +153,7 @@ const rotatesDespite = (change: Record<string, unknown>, prepareMore?: (harness:
       await untilStalled(harness);
       await assertCanary(harness);
     },
-    (harness) => [prepare, putCertificates].forEach((one) => void one(harness)),
+    (harness) => [prepare, putCertificates].forEach((setUp) => void setUp(harness)),
   );
 
 const rejectPods = (harness: Harness, isRejected: (pod: Pod) => boolean) =>

@@ -108,7 +108,7 @@ describe('PlacementHealthy', () => {
       ({ store }) =>
         store.onChange(({ object }) => {
           const read = (type: string) =>
-            (object as unknown as EtcdQuorum).status?.conditions?.find((one) => one.type === type)?.status;
+            (object as unknown as EtcdQuorum).status?.conditions?.find((condition) => condition.type === type)?.status;
           if (object.kind === 'EtcdQuorum') written.push([read('Ready'), read(TYPE)]);
         }),
     )();

@@ -14,7 +14,7 @@ const suspended = (test: (harness: Harness) => Promise<void>) =>
   });
 
 const state = ({ etcdCluster }: Harness, type: string): string => {
-  const { status, reason } = etcdCluster?.status?.conditions?.find((one) => one.type === type) ?? {};
+  const { status, reason } = etcdCluster?.status?.conditions?.find((condition) => condition.type === type) ?? {};
   return `${status} ${reason}`;
 };
 

@@ -24,7 +24,9 @@ const recommend = (harness: Harness, memory: string): void => {
     const { apiVersion, kind, name } = metadata?.ownerReferences?.find(({ controller }) => controller) ?? {};
     assert.deepEqual({ apiVersion, kind, name }, targetRef);
     assert.ok(matchesSelector(metadata?.labels ?? {}, { matchLabels }));
-    const container = spec?.containers.find((one) => one.name === resourcePolicy.containerPolicies[0].containerName);
+    const container = spec?.containers.find(
+      (container) => container.name === resourcePolicy.containerPolicies[0].containerName,
+    );
     Object.assign(container ?? assert.fail('no container matches'), { resources: { requests: { memory } } });
   });
 };

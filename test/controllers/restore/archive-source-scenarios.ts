@@ -47,7 +47,7 @@ const lost =
   async (harness: Harness): Promise<void> => {
     await archived(spec)(harness);
     loseEverything(harness);
-    await harness.until((one) => available(one).includes('latest: true'), 'the archive is offered');
+    await harness.until((current) => available(current).includes('latest: true'), 'the archive is offered');
   };
 
 const recovers = (medium: '' | 'Memory'): Scenario => ({
@@ -104,7 +104,7 @@ export const archiveSourceScenarios: readonly Scenario[] = [
         harness.edit({ recovery: { source: { archive: { revision } }, clusterID, acceptDataLoss: true } });
       harness.kubelet.failFetch(URI, `ArchiveTargetUnavailable: ${CAUSE}`);
       confirm('9');
-      await harness.until((one) => available(one).includes(CAUSE), "the agent's message is shown");
+      await harness.until((current) => available(current).includes(CAUSE), "the agent's message is shown");
       assert.ok(harness.quorum?.status?.conditions?.some(({ reason }) => reason === 'ArchiveTargetUnavailable'));
       harness.kubelet.failFetch(URI, undefined);
       confirm('2');
@@ -143,7 +143,10 @@ export const archiveSourceScenarios: readonly Scenario[] = [
     setup: async (harness) => {
       await applyFromSnapshot(1)(harness);
       harness.edit(bootstrapAt('1'));
-      await harness.until((one) => fetchedTarget(activeSeedPod(one))?.revision === '1', 'the target is fetched');
+      await harness.until(
+        (current) => fetchedTarget(activeSeedPod(current))?.revision === '1',
+        'the target is fetched',
+      );
       const steps = activeSeedPod(harness)?.spec?.initContainers?.map(({ name }) => name);
       assert.deepEqual(steps, ['fetch', 'unpack', 'opened', 'check', 'restore']);
     },

@@ -28,7 +28,7 @@ const found = (revision = '2'): SearchReport => ({
 const stillOpen = (revision?: string): SearchReport => ({ ...found(revision), reason: 'ArchiveOpen' });
 
 const conditionOf = ({ quorum }: Harness, type: string): string => {
-  const { status, reason } = quorum?.status?.conditions?.find((one) => one.type === type) ?? {};
+  const { status, reason } = quorum?.status?.conditions?.find((condition) => condition.type === type) ?? {};
   return `${status} ${reason}`;
 };
 

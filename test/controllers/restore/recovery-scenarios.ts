@@ -76,7 +76,7 @@ const recoversFromSnapshot = (where: string, spec: Record<string, unknown>): Sce
     await harness.advance(70_000);
     loseEverything(harness);
     await harness.until(
-      (one) => available(one).includes('newest snapshot: nightly'),
+      (current) => available(current).includes('newest snapshot: nightly'),
       'the condition names the snapshot',
     );
   },
@@ -113,7 +113,7 @@ const recoversFromFile = (origin: 'this cluster' | 'another cluster' | 'an unkno
     await harness.settled();
     await storeSnapshot(harness);
     loseEverything(harness);
-    await harness.until((one) => available(one).includes('newest snapshot'), 'the loss is reported');
+    await harness.until((current) => available(current).includes('newest snapshot'), 'the loss is reported');
     const clusterID = harness.quorum?.status?.clusterID ?? '';
     const ids = { 'this cluster': clusterID, 'another cluster': 'c9', 'an unknown cluster': undefined };
     harness.kubelet.reportSourceCluster(ids[origin]);
@@ -142,7 +142,10 @@ const changePasswordAfterSnapshot = async (harness: Harness): Promise<void> => {
   await harness.put('canary', 'alive');
   await storeSnapshot(harness);
   setRootPassword(harness, 'second');
-  await harness.until(async (one) => (await accepts(one, 'second')).join() === 'true', 'the root password is rotated');
+  await harness.until(
+    async (current) => (await accepts(current, 'second')).join() === 'true',
+    'the root password is rotated',
+  );
   await harness.settled();
 };
 
@@ -164,7 +167,7 @@ export const recoveryScenarios: readonly Scenario[] = [
       const metadata = { name: 'backups', namespace: NAMESPACE, labels: { [LABELS.cluster]: CLUSTER } };
       harness.store.create(resources.persistentvolumeclaims, { metadata, spec: {} } as unknown as Obj, 'user');
       await harness.until(
-        (one) => available(one).includes('newest snapshot: nightly'),
+        (current) => available(current).includes('newest snapshot: nightly'),
         'the condition names the snapshot',
       );
       const clusterID = harness.quorum?.status?.clusterID ?? '';
@@ -182,7 +185,7 @@ export const recoveryScenarios: readonly Scenario[] = [
       await changePasswordAfterSnapshot(harness);
       loseEverything(harness);
       await harness.until(
-        (one) => available(one).includes('newest snapshot: nightly'),
+        (current) => available(current).includes('newest snapshot: nightly'),
         'the condition names the snapshot',
       );
     },
@@ -205,7 +208,7 @@ export const recoveryScenarios: readonly Scenario[] = [
       await changePasswordAfterSnapshot(harness);
       loseEverything(harness);
       await harness.until(
-        (one) => available(one).includes('newest snapshot: nightly'),
+        (current) => available(current).includes('newest snapshot: nightly'),
         'the condition names the snapshot',
       );
       deleteSecret(harness, inUseSecretName(CLUSTER, 'root'));
@@ -220,7 +223,7 @@ export const recoveryScenarios: readonly Scenario[] = [
       await harness.settled();
       setRootPassword(harness, 'third');
       await harness.until(
-        async (one) => (await accepts(one, 'third')).join() === 'true',
+        async (current) => (await accepts(current, 'third')).join() === 'true',
         'the password is rotated as usual',
       );
       await harness.settled();
@@ -239,13 +242,13 @@ export const recoveryScenarios: readonly Scenario[] = [
       await storeSnapshot(harness);
       harness.etcd.wipe(URI);
       for (const ordinal of [0, 1]) harness.kubelet.loseNode(harness.podOf(ordinal).spec?.nodeName ?? '');
-      await harness.until((one) => available(one).includes('newest snapshot: nightly'), 'the loss is reported');
+      await harness.until((current) => available(current).includes('newest snapshot: nightly'), 'the loss is reported');
     },
     run: async (harness) => {
       const survivor = harness.podOf(2).metadata.uid;
       const clusterID = harness.quorum?.status?.clusterID ?? '';
       harness.edit({ recovery: { snapshot: 'nightly', clusterID, acceptDataLoss: true } });
-      await harness.until((one) => available(one).includes('-seed'), 'the failure is reported');
+      await harness.until((current) => available(current).includes('-seed'), 'the failure is reported');
       assert.equal(harness.podOf(2).metadata.uid, survivor, 'the survivor is still running');
       for (const { metadata } of harness.store.list(resources.nodes)) harness.kubelet.restoreNode(metadata.name ?? '');
       await harness.settled();

@@ -129,7 +129,7 @@ export const restoreScenarios: readonly Scenario[] = [
       await harness.until(({ quorum }) => quorum?.status?.authEnabled === true, 'authentication is enabled');
       setRootPassword(harness, 'second');
       await harness.until(
-        async (one) => (await accepts(one, 'second')).join() === 'true',
+        async (current) => (await accepts(current, 'second')).join() === 'true',
         'the root password is rotated',
       );
       await harness.settled();

@@ -85,7 +85,7 @@ export const caScenarios: readonly Scenario[] = [
       await harness.until((s) => phase(s) === 'TrustingBoth', 'the CA rotation has started');
       await harness.until(isRotationComplete, 'the CA rotation is complete');
       assert.equal(pods.size, 9, 'three members were restarted twice');
-      assert.deepEqual([...phases].filter((one) => one !== '').toSorted(), [
+      assert.deepEqual([...phases].filter((seen) => seen !== '').toSorted(), [
         'Announcing',
         'Delivering',
         'DroppingOld',

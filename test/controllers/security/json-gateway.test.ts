@@ -52,7 +52,8 @@ const bootstrappedWithGateway = async (harness: Harness): Promise<void> => {
   await harness.settled();
 };
 
-const condition = ({ quorum }: Harness, type: string) => quorum?.status?.conditions?.find((one) => one.type === type);
+const condition = ({ quorum }: Harness, type: string) =>
+  quorum?.status?.conditions?.find((entry) => entry.type === type);
 const remark = (harness: Harness): string => condition(harness, 'CertificatesValid')?.message ?? '';
 const uids = ({ pods }: Harness): string[] => pods.map(({ metadata }) => metadata.uid).toSorted();
 const copied = (harness: Harness): string => atob(harness.get(resources.secrets, COPY)?.data?.['tls.crt'] ?? '');

@@ -16,7 +16,7 @@ const BLOCK = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 const isTrusted = (pem: string, caBundle: string): boolean => {
   const parse = (text: string) => [...text.matchAll(BLOCK)].map(([block]) => new X509Certificate(block));
-  return parse(caBundle).some(({ publicKey }) => parse(pem).some((one) => one.verify(publicKey)));
+  return parse(caBundle).some(({ publicKey }) => parse(pem).some((certificate) => certificate.verify(publicKey)));
 };
 
 /** Memoized results, because every scenario compares the same certificates at every step. */

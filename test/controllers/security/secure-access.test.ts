@@ -23,7 +23,7 @@ const scenario = (name: string, run: (harness: Harness) => Promise<void>): void 
   void test(name, async () => void (await runScenario({ name, run })));
 
 const clusterCondition = (harness: Harness, type: string) =>
-  harness.etcdCluster?.status?.conditions?.find((one) => one.type === type);
+  harness.etcdCluster?.status?.conditions?.find((condition) => condition.type === type);
 
 const state = (harness: Harness, type: string): string =>
   `${clusterCondition(harness, type)?.status} ${clusterCondition(harness, type)?.reason}`;
@@ -198,7 +198,8 @@ describe('a cluster', () => {
     async (harness) => {
       await bootstrapped(harness, {});
       harness.store.onChange(() => {
-        const holds = (type: string) => harness.quorum?.status?.conditions?.find((one) => one.type === type)?.status;
+        const holds = (type: string) =>
+          harness.quorum?.status?.conditions?.find((condition) => condition.type === type)?.status;
         assert.ok(holds('SecurityEnforced') !== 'False' || holds('Ready') !== 'True', 'Ready between two restarts');
       });
       for (const tls of [serverOnly, fullTls]) {

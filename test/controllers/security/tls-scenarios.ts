@@ -23,7 +23,7 @@ import {
 } from './tls-secrets.ts';
 
 export const condition = (harness: Harness, type: string) =>
-  harness.quorum?.status?.conditions?.find((one) => one.type === type);
+  harness.quorum?.status?.conditions?.find((condition) => condition.type === type);
 
 /**
  * Whether both conditions report the reason. `until` only checks this when no reconcile is due, so only a new event can

@@ -53,7 +53,7 @@ const mustStayConnected = (harness: Harness, user: string): void => {
     }
     loaded = loaded.filter(({ replacedAt = now }) => now - replacedAt < PROPAGATION_MS);
     const violation = `${user} cannot connect`;
-    if (!loaded.every((one) => canConnect(harness, one.data)) && !harness.violations.includes(violation))
+    if (!loaded.every((secret) => canConnect(harness, secret.data)) && !harness.violations.includes(violation))
       harness.violations.push(violation);
   };
   check();

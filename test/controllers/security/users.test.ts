@@ -456,9 +456,9 @@ describe('a crash at any write loses nothing', () => {
     verify: async (harness) => assertUsers(harness, APP, 'blog/created'),
   };
 
-  for (const one of [lifecycle, restore]) {
-    test(one.name, async () => {
-      const { writes } = await runScenario(one);
+  for (const scenario of [lifecycle, restore]) {
+    test(scenario.name, async () => {
+      const { writes } = await runScenario(scenario);
       const own = writes.filter((write) => /^(user|role)|etcdusers|secrets (first|.*-etcd),/.test(write));
       assert.ok(
         own.some((write) => write.startsWith('userChangePassword')),
@@ -466,7 +466,7 @@ describe('a crash at any write loses nothing', () => {
       );
       for (const timing of ['before', 'after']) {
         const points = allCrashPoints(own).filter((point) => point.startsWith(timing));
-        const { crashes } = await runScenario(one, new Set(points));
+        const { crashes } = await runScenario(scenario, new Set(points));
         assert.deepEqual(crashes.toSorted(), points.toSorted());
       }
     });

@@ -74,7 +74,7 @@ export const authStore = (harness: Harness): AuthStore => harness.etcd.authStore
 /** For example `True UserReady`. It is `stale` until the current generation has been reported. */
 export const stateOf = (harness: Harness, key: string, type = 'Ready'): string => {
   const { metadata, status } = getUser(harness, key);
-  const found = status?.conditions?.find((one) => one.type === type);
+  const found = status?.conditions?.find((condition) => condition.type === type);
   return status?.observedGeneration === metadata.generation ? `${found?.status} ${found?.reason}` : 'stale';
 };
 

@@ -14,9 +14,9 @@ const bootstrapped = async (spec: Record<string, unknown> = {}): Promise<Harness
   return harness;
 };
 const eventsOf = (harness: Harness, kind = 'EtcdCluster'): string[] =>
-  harness.events.filter((one) => one.kind === kind).map(({ type, reason }) => `${type} ${reason}`);
+  harness.events.filter((event) => event.kind === kind).map(({ type, reason }) => `${type} ${reason}`);
 const condition = (harness: Harness, type: string) =>
-  harness.quorum?.status?.conditions?.find((one) => one.type === type);
+  harness.quorum?.status?.conditions?.find((condition) => condition.type === type);
 
 describe('conditions, events and the disruption budget', () => {
   test('the EtcdCluster gets one event for each stage of the bootstrap', async () => {

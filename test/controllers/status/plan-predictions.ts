@@ -145,8 +145,8 @@ export const checkRandomEdits = async (storageKind: StorageKind, seed: number, e
       const expected = predicted.steps.flatMap(({ do: step, member, unsure }) =>
         (EVENTS_BY_STEP[step] ?? []).map((word) => `${word} ${unsure === true ? 'one of them' : member}`),
       );
-      const happened = events.map((one, at) =>
-        expected[at]?.endsWith('one of them') === true ? one.replace(/demo-\d$/, 'one of them') : one,
+      const happened = events.map((event, at) =>
+        expected[at]?.endsWith('one of them') === true ? event.replace(/demo-\d$/, 'one of them') : event,
       );
       const why = `${what}\n${JSON.stringify(predicted, null, 1)}\n${harness.reconcileLog.slice(-40).join('\n')}`;
       assert.deepEqual(happened, expected, why);

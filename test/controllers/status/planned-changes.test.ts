@@ -39,7 +39,7 @@ const bootstrapped = async (spec: Record<string, unknown> = {}): Promise<Harness
 };
 
 const findScenario = (name: string): Scenario => {
-  const scenario = scenarios.find((one) => one.name.startsWith(name));
+  const scenario = scenarios.find((scenario) => scenario.name.startsWith(name));
   assert.ok(scenario !== undefined, `no scenario is named "${name}"`);
   return scenario;
 };

@@ -192,7 +192,7 @@ describe('the trace of a change', () => {
     assert.deepEqual(await finishedChanges(), ['Rollout serving', 'Rollout serving', 'Rollout serving']);
     harness.edit({ version: '3.6.17' });
     const upgrades = await finishedChanges();
-    assert.ok(upgrades.length === 3 && upgrades.every((one) => one === 'Upgrade serving'), upgrades.join());
+    assert.ok(upgrades.length === 3 && upgrades.every((change) => change === 'Upgrade serving'), upgrades.join());
     const first = harness.member(0).metadata.uid;
     harness.remove(resources.etcdmembers, `${CLUSTER}-0`);
     await harness.until(

@@ -31,7 +31,9 @@ const createHarness = (spec: EtcdDefragPolicySpec) => {
   const cache = <T extends WithClusterRef>(resource: Resource<T>): Cache<T> => ({
     get: (namespace, name) => store.get({ resource, namespace, name }) as unknown as Stored<T> | undefined,
     byIndex: (key) =>
-      list(resource).filter((one) => clusterKey({ namespace: NAMESPACE, name: one.spec.clusterRef.name }) === key),
+      list(resource).filter(
+        (object) => clusterKey({ namespace: NAMESPACE, name: object.spec.clusterRef.name }) === key,
+      ),
     observe: () => undefined,
   });
   const events: string[] = [];

@@ -26,7 +26,7 @@ const reports =
   (type: string, reason = 'DataDiffers') =>
   ({ etcdCluster }: Harness): boolean =>
     etcdCluster?.status?.conditions?.some(
-      (one) => one.type === type && one.status === 'True' && one.reason === reason,
+      (condition) => condition.type === type && condition.status === 'True' && condition.reason === reason,
     ) === true;
 
 const assertRepaired = async (harness: Harness, damaged: string): Promise<void> => {

@@ -13,7 +13,8 @@ import { adopt, breakOldPod, createStatefulSet, putOldPod, routedPods, TAKEOVER,
 const test = (name: string, run: (harness: Harness) => Promise<void>, setup = (harness: Harness) => adopt(harness)) =>
   it(name, async () => void (await runScenario({ name, setup, run })));
 
-const condition = ({ quorum }: Harness, type: string) => quorum?.status?.conditions?.find((one) => one.type === type);
+const condition = ({ quorum }: Harness, type: string) =>
+  quorum?.status?.conditions?.find((entry) => entry.type === type);
 
 const clientOf = ({ etcd }: Harness, pod: string) => etcd.clients.dial({ url: urlOf(pod) });
 
@@ -108,7 +109,7 @@ describe('members that are adopted in place', () => {
     const redirected = () =>
       harness
         .get(resources.endpointslices, 'demo-old-names')
-        ?.endpoints.map((one) => `${one.hostname} ${one.addresses}`);
+        ?.endpoints.map((endpoint) => `${endpoint.hostname} ${endpoint.addresses}`);
     harness.edit({ takeover: { mode: 'Join' } });
     await harness.until(() => redirected()?.length === 2, 'two names are redirected');
     await harness.advance(30_000);

@@ -177,7 +177,7 @@ const rotateCa = ({ tls, provide, client, pods }: CertificateSource) =>
     assert.deepEqual(await identities(ns), before.identities);
     const after = await servedCertificates(ns);
     assert.deepEqual(
-      after.filter((one) => before.shown.includes(one)),
+      after.filter((certificate) => before.shown.includes(certificate)),
       [],
       'no member presents an old certificate',
     );

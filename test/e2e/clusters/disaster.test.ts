@@ -75,7 +75,9 @@ describe('after its namespace was deleted', {
       );
       const store = bucket.open();
       const stored = await Array.fromAsync(store.list(`${ns.namespace}/demo/`)).finally(() => store.close());
-      const key = stored.filter((one) => one.key.endsWith('.db')).toSorted((a, b) => a.modified - b.modified)[0]?.key;
+      const key = stored
+        .filter((object) => object.key.endsWith('.db'))
+        .toSorted((a, b) => a.modified - b.modified)[0]?.key;
       await edit(ns, 'demo', {
         bootstrap: { restore: { source: { s3: { ...bucket.location, key } }, replaces: empty } },
       });

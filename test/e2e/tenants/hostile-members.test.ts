@@ -69,7 +69,7 @@ const allAttacksRun = (ns: TestNamespace): Promise<void> =>
       const requests = await countRequests(ns);
       const missing = Object.entries(CLUSTERS)
         .map(([name, request]) => `${name} ${request}`)
-        .filter((one) => !requests.has(one));
+        .filter((expected) => !requests.has(expected));
       if (missing.length > 0) notYet(`not called: ${missing.join(', ')}`);
     },
     { deadlineMs: MAX_DURATION_MS, everyMs: 1_000 },

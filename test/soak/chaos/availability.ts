@@ -41,7 +41,7 @@ const findLastSeen = (samples: readonly Sample[], name: string, at: number): Las
   const member = sample?.members.find(responded);
   if (sample === undefined || member === undefined) return undefined;
   // The watch may report the deletion of a Pod only after its etcd has exited.
-  const later = samples.filter((one) => one.at >= sample.at && one.at <= sample.at + 2 * SAMPLE_SPAN_MS);
+  const later = samples.filter((other) => other.at >= sample.at && other.at <= sample.at + 2 * SAMPLE_SPAN_MS);
   const stopping = later.flatMap(({ members }) => members).findLast(({ uid }) => uid === member.uid)?.stopping;
   return { ...member, stopping, at: sample.at };
 };
@@ -76,20 +76,26 @@ export const assessSample = (sample: Sample, { samples, actions, runtimeLog }: E
   const { at, voters } = sample;
   const faults = actions.filter(({ outcome, from }) => outcome !== 'skipped' && from <= at + SAMPLE_SPAN_MS);
   const cuts = faults.filter(({ from, to }) => from <= at && at <= to);
-  const reachesMajority = (one: MemberSample, among: readonly MemberSample[], size: number, despite = cuts): boolean =>
-    among.filter(({ node }) => !despite.some((cut) => isolates(cut, one.node, node) || isolates(cut, node, one.node)))
-      .length >
+  const reachesMajority = (
+    member: MemberSample,
+    among: readonly MemberSample[],
+    size: number,
+    despite = cuts,
+  ): boolean =>
+    among.filter(
+      ({ node }) => !despite.some((cut) => isolates(cut, member.node, node) || isolates(cut, node, member.node)),
+    ).length >
     size / 2;
   const hasMajority = (names: readonly string[], isUp: (member: LastSeen) => boolean): boolean => {
     // A voter that never responded has no known node, and no fault is blamed for it.
     const up = names.map((pod) => findLastSeen(samples, pod, at) ?? { pod, uid: '', node: '', at: -1 }).filter(isUp);
-    return up.some((one) => reachesMajority(one, up, names.length));
+    return up.some((member) => reachesMajority(member, up, names.length));
   };
 
   const responding = sample.members.filter(({ pod, etcd }) => etcd !== undefined && voters.includes(pod));
-  const leads = (one: MemberSample): boolean => {
-    const followers = responding.filter(({ etcd }) => etcd?.leader === one.etcd?.id);
-    return followers.includes(one) && reachesMajority(one, followers, voters.length);
+  const leads = (member: MemberSample): boolean => {
+    const followers = responding.filter(({ etcd }) => etcd?.leader === member.etcd?.id);
+    return followers.includes(member) && reachesMajority(member, followers, voters.length);
   };
   if (responding.some(leads)) {
     // Kubernetes takes the Pods of an unplugged node out of the Service, until their kubelet reports them again.
@@ -102,7 +108,7 @@ export const assessSample = (sample: Sample, { samples, actions, runtimeLog }: E
   if (hasMajority(voters, (member) => member.at === at)) {
     // TCP doubles its retransmission timeout, so a connection can stay silent for as long again as its link was cut.
     const lingering = faults.filter(({ from, to }) => from <= at && at <= to + (to - from));
-    return responding.some((one) => reachesMajority(one, responding, voters.length, lingering))
+    return responding.some((member) => reachesMajority(member, responding, voters.length, lingering))
       ? 'no leader'
       : 'majority needs a link that was just healed';
   }
@@ -111,7 +117,9 @@ export const assessSample = (sample: Sample, { samples, actions, runtimeLog }: E
     member.at === at || !faults.some((fault) => keepsDown(fault, member, at));
   if (!hasMajority(voters, survivesFaults)) {
     const earlier = new Map(
-      samples.filter((one) => one.at < at && one.at >= at - LOOKBACK_MS).map((one) => [one.voters.join(), one.voters]),
+      samples
+        .filter((sample) => sample.at < at && sample.at >= at - LOOKBACK_MS)
+        .map((sample) => [sample.voters.join(), sample.voters]),
     );
     return [...earlier.values()].some((names) => hasMajority(names, survivesFaults))
       ? 'majority lost to faults and an operator step'

@@ -41,7 +41,7 @@ const assertWhole = async ({ ns, clusterId }: Subject, sampler: Sampler): Promis
   }
   const wanted = spec.storage?.storageClassName;
   assert.ok(
-    wanted === undefined || volumes.every((one) => one.spec?.storageClassName === wanted),
+    wanted === undefined || volumes.every((volume) => volume.spec?.storageClassName === wanted),
     'a volume has not moved',
   );
 };

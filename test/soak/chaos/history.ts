@@ -54,7 +54,9 @@ type Observations = Pick<Recording, 'history' | 'watches' | 'data'>;
 /** Only the clients write, one key at a time, so each watch must deliver every revision once. Returns its first problem. */
 export const checkWatches = ({ history, watches, data }: Observations): string[] => {
   const attempts = new Map(
-    history.filter(({ kind, outcome }) => kind !== 'get' && outcome !== 'mismatch').map((one) => [one.value, one]),
+    history
+      .filter(({ kind, outcome }) => kind !== 'get' && outcome !== 'mismatch')
+      .map((operation) => [operation.value, operation]),
   );
   const acknowledged = history.filter(isAcknowledgedWrite);
   const [longest = []] = Object.values(watches).sort((a, b) => b.length - a.length);
@@ -98,9 +100,11 @@ export const checkRevisionOrder = ({ history }: Pick<Recording, 'history'>): str
 export const checkFinalData = ({ history, watches, data }: Observations): string[] => {
   if (data.length === 0) return ['the final data was not read'];
   const writes = [...indexEvents(watches).values(), ...history.filter(isAcknowledgedWrite)];
-  const expected = new Map(writes.sort((a, b) => (a.revision ?? 0) - (b.revision ?? 0)).map((one) => [one.key, one]));
+  const expected = new Map(
+    writes.sort((a, b) => (a.revision ?? 0) - (b.revision ?? 0)).map((write) => [write.key, write]),
+  );
   const problems = data.flatMap(({ pod, keys }) => {
-    const found = new Map(keys.map((one) => [one.key, one]));
+    const found = new Map(keys.map((entry) => [entry.key, entry]));
     const wrong = [...expected.keys(), ...found.keys()].find(
       (key) => format(found.get(key)) !== format(expected.get(key)),
     );

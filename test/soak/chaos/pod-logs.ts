@@ -56,7 +56,10 @@ export const recordRuntimeExits = (kube: Kube, directory: string): Promise<Async
     resources.pods,
     { namespace: systemNamespace },
     ({ object: { metadata, spec, status } }) => {
-      for (const state of (status?.containerStatuses ?? []).flatMap((one) => [one.lastState, one.state])) {
+      for (const state of (status?.containerStatuses ?? []).flatMap((container) => [
+        container.lastState,
+        container.state,
+      ])) {
         if (state?.terminated === undefined) continue;
         const { containerID, startedAt, finishedAt, exitCode, reason } = state.terminated;
         const at = toMonotonic(finishedAt);

@@ -93,7 +93,7 @@ describe('the verdict of a chaos run', () => {
     const history = [unknown, put(5, 500, { outcome: 'unknown' })];
     const { k } = resolveHistory({ history, watches: { n1: [event(4, 700)], n2: [event(4, 800)] } });
     assert.deepEqual(
-      k?.map((one) => [one.value, one.return]),
+      k?.map((operation) => [operation.value, operation.return]),
       [['v4', 700_000]],
     );
   });

@@ -34,7 +34,7 @@ export const describeAction = (
 const describeMembers = ({ voters, members, endpoints }: Sample): string => {
   const described = [...new Set([...voters, ...members.map(({ pod }) => pod)])].map((name) => {
     const pods = members.filter(({ pod }) => pod === name);
-    const { node = 'no Pod', etcd, stopping } = pods.find((one) => one.etcd !== undefined) ?? pods.at(-1) ?? {};
+    const { node = 'no Pod', etcd, stopping } = pods.find((pod) => pod.etcd !== undefined) ?? pods.at(-1) ?? {};
     const role = etcd?.id === etcd?.leader ? 'leader' : 'up';
     const facts = [node, etcd === undefined ? 'down' : role, stopping, !voters.includes(name) && 'no voter'];
     return `${name} (${facts.filter(Boolean).join(', ')})`;
@@ -51,13 +51,13 @@ const describeOutage = (
     '',
     `${seconds(from - run.from)} (${new Date(from + run.wallOffset).toISOString()}) for ${seconds(to - from)}: ${cause}`,
     ...actions
-      .filter((one) => one.outcome !== 'skipped' && one.from <= to && one.to >= from - LOOKBACK_MS)
-      .map((one) => `  injected  ${describeAction(one, run.from)}`),
+      .filter((action) => action.outcome !== 'skipped' && action.from <= to && action.to >= from - LOOKBACK_MS)
+      .map((action) => `  injected  ${describeAction(action, run.from)}`),
     ...steps.map(({ at, rule, step }) => `  operator  ${seconds(at - run.from)}: ${step} (${rule})`),
     ...phases.map(
       (phase) => `  members   ${seconds(phase.from - run.from)}: ${phase.state}; ${describeMembers(phase.sample)}`,
     ),
-    `  clients   ${tally(history.filter((one) => one.return > from && one.call < to).flatMap(({ error }) => error ?? []))}`,
+    `  clients   ${tally(history.filter((operation) => operation.return > from && operation.call < to).flatMap(({ error }) => error ?? []))}`,
   ];
 };
 
@@ -81,7 +81,7 @@ const checkSnapshots = ({ snapshots }: Recording): string[] =>
 /** A run in which nothing happened would pass every other check. */
 const checkCoverage = ({ history, actions }: Recording): string[] => [
   ...['get', 'put', 'swap'].flatMap((kind) =>
-    history.some((one) => one.kind === kind && one.outcome === 'ok') ? [] : `no ${kind} succeeded`,
+    history.some((operation) => operation.kind === kind && operation.outcome === 'ok') ? [] : `no ${kind} succeeded`,
   ),
   ...(actions.some(({ kind, outcome }) => outcome === 'applied' && FAULTS.some((fault) => fault === kind))
     ? []

@@ -54,7 +54,7 @@ const assertHealthy = async (life: Life): Promise<void> => {
 
 const assertOneOf = ({ data }: Pick<Reading, 'data'>, possible: readonly Data[], who: string): void =>
   assert.ok(
-    possible.some((one) => isDeepStrictEqual(one, data)),
+    possible.some((expected) => isDeepStrictEqual(expected, data)),
     `${who} ${JSON.stringify(data)} instead of one of ${JSON.stringify(possible)}`,
   );
 
@@ -134,7 +134,7 @@ const listOffers = async ({ ns, shell, states }: Life): Promise<Offer[]> => {
 /** The data that a history had at a revision. One that came and went unobserved started with some earlier data. */
 const dataAt = ({ states }: Life, { clusterID, revision }: Offer): readonly Data[] => {
   const history = states.filter((state) => state.clusterID === clusterID);
-  const state = history.findLast((one) => one.revision <= revision) ?? history[0];
+  const state = history.findLast((state) => state.revision <= revision) ?? history[0];
   return state === undefined ? states.map(({ data }) => data) : [state.data];
 };
 

@@ -34,8 +34,8 @@ export const statefulSetMembers = (s: ClusterState): readonly StatefulSetMember[
     .filter(({ id }) => !membership.known || membership.value.members.some((listed) => listed.id === id))
     .map(({ id, downSince, ...recorded }): StatefulSetMember => {
       const name = oldMemberPod(s, id) ?? recorded.pod ?? recorded.name;
-      const pod = oldPods?.find((one) => one.name === name);
-      const endpoint = knownOr(endpoints, []).find((one) => one.name === name);
+      const pod = oldPods?.find((oldPod) => oldPod.name === name);
+      const endpoint = knownOr(endpoints, []).find((endpoint) => endpoint.name === name);
       const hasWrongData =
         endpoint?.hasLostData === true ||
         (endpoint?.etcd.known === true && endpoint.etcd.value.clusterId !== s.clusterID);

@@ -61,7 +61,7 @@ export const METHODS: Readonly<Record<string, Method>> = {
     if (action !== 0) return client.disarm({ memberId: hex(memberID), alarm: alarm === 1 ? 'NOSPACE' : 'CORRUPT' });
     const alarms = await client.alarms();
     return {
-      alarms: alarms.map((one) => ({ memberID: decimal(one.memberId), alarm: one.alarm === 'NOSPACE' ? 1 : 2 })),
+      alarms: alarms.map((alarm) => ({ memberID: decimal(alarm.memberId), alarm: alarm.alarm === 'NOSPACE' ? 1 : 2 })),
     };
   },
   HashKV: async (client, { revision }) => {
@@ -90,7 +90,7 @@ export const METHODS: Readonly<Record<string, Method>> = {
     if (count_only) return { count: String(await client.countKeys(BigInt(revision))) };
     if (range_end.length > 0) {
       const sizes = await client.keySizes(key.subarray(0, -1), Number(limit));
-      return { kvs: sizes.map((one) => ({ ...one, value: Buffer.alloc(one.sizeBytes - one.key.length) })) };
+      return { kvs: sizes.map((entry) => ({ ...entry, value: Buffer.alloc(entry.sizeBytes - entry.key.length) })) };
     }
     const found = await client.get(String(key), { serializable });
     return found && { kvs: [{ key, value: found.value, mod_revision: String(found.modRevision) }] };

@@ -51,7 +51,7 @@ const handle = async (
       stream,
       CODES.ok,
       '',
-      Buffer.concat(messages.map((one) => frame(output.encode(output.fromObject(one)).finish()))),
+      Buffer.concat(messages.map((message) => frame(output.encode(output.fromObject(message)).finish()))),
     );
   } catch (error) {
     if (!(error instanceof EtcdError)) {

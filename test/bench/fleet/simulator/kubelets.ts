@@ -45,7 +45,7 @@ const mountSecret = async (
   { metadata: { namespace = '' }, spec }: Stored<Pod>,
   volume: string,
 ): Promise<TlsFiles | undefined> => {
-  const name = spec?.volumes?.find((one) => one.name === volume)?.secret?.secretName;
+  const name = spec?.volumes?.find((podVolume) => podVolume.name === volume)?.secret?.secretName;
   if (name === undefined) return undefined;
   const secret = await kube.get({ resource: resources.secrets, namespace, name });
   if (secret === undefined) throw new Error(`Secret ${name} does not exist`);
@@ -71,15 +71,15 @@ export const simulateKubelets = (api: ApiServer, kube: Kube, members: Map<string
     { metadata: { namespace = '', uid }, spec }: Stored<Pod>,
   ): Promise<Sandbox | undefined> => {
     if (namespace.startsWith(STUCK_PREFIX)) return undefined;
-    const name = spec?.volumes?.find((one) => one.name === DATA_VOLUME)?.persistentVolumeClaim?.claimName;
+    const name = spec?.volumes?.find((podVolume) => podVolume.name === DATA_VOLUME)?.persistentVolumeClaim?.claimName;
     const claim =
       name === undefined ? undefined : await kube.get({ resource: resources.persistentvolumeclaims, namespace, name });
     if (name !== undefined && claim === undefined) throw new Error(`PersistentVolumeClaim ${name} does not exist`);
     const disk = claim?.metadata.uid ?? uid;
-    const load = (zone: number): number => [...sandboxes.values()].filter((one) => one.zone === zone).length;
-    const [zone] = ZONES.filter((one) => one !== lostZone && one === (diskZones.get(disk) ?? one)).toSorted(
-      (a, b) => load(a) - load(b),
-    );
+    const load = (zone: number): number => [...sandboxes.values()].filter((sandbox) => sandbox.zone === zone).length;
+    const [zone] = ZONES.filter(
+      (candidate) => candidate !== lostZone && candidate === (diskZones.get(disk) ?? candidate),
+    ).toSorted((a, b) => load(a) - load(b));
     if (zone === undefined) return undefined;
     diskZones.set(disk, zone);
     if (claim !== undefined && claim.status?.phase !== 'Bound') await provisionVolume(kube, claim, zone);
