@@ -92,7 +92,7 @@ export const checkPlacement = async (
   signal: AbortSignal,
 ): Promise<Refusal | undefined> => {
   for (const spec of pods.map((pod) => specForScheduling(pod, admitted))) {
-    for (const name of spec.volumes?.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []) ?? []) {
+    for (const name of spec.volumes?.flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []) ?? []) {
       const volume = await kube.get({ resource: resources.persistentvolumeclaims, namespace, name }, { signal });
       const bound = volume?.spec?.volumeName ?? '';
       const found = bound === '' ? undefined : await nodesOfVolume(kube, bound, signal);

@@ -136,14 +136,14 @@ const trackStep = ({ ctx, decision, state, fields }: PlannedReconcile): void => 
   const detail = step.do === 'BringUp' ? step.placements.map(({ member }) => member.name) : undefined;
   ctx.log.info({ ...fields, detail }, 'step');
   const etcdCluster = clusterReference(decision);
-  for (const one of step.do === 'EndOperation' && step.next !== undefined ? [step, step.next] : [step]) {
-    const event = eventForStep(one);
+  for (const reported of step.do === 'EndOperation' && step.next !== undefined ? [step, step.next] : [step]) {
+    const event = eventForStep(reported);
     if (event !== undefined && etcdCluster !== undefined) {
       ctx.recordEvent(etcdCluster, {
         ...event,
-        action: one.do,
-        essential: traitsOf(one).isEventEssential,
-        details: eventDetails(one),
+        action: reported.do,
+        essential: traitsOf(reported).isEventEssential,
+        details: eventDetails(reported),
       });
     }
   }

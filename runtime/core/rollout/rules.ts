@@ -110,7 +110,7 @@ export const waitForMembers: Rule<Listed> = {
     if (refused !== undefined) return refused;
     const refusal = late
       .map((slot) => (isRefused(slot) ? refusalOf(slot) : undefined))
-      .find((one) => one !== undefined);
+      .find((found) => found !== undefined);
     return wait(
       refusal ?? 'Starting',
       `${late.map(({ member, identity }) => `${member.name} (${identity.is === 'verified' ? 'not ready' : identity.why})`).join(', ')}`,
