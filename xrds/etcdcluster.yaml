@@ -3443,8 +3443,6 @@ spec:
                     Phase of the CA rotation in progress, if any: TrustingBoth, Announcing, Delivering or DroppingOld.
                 pendingTLS:
                   type: array
-                  # Bounds the cost of the transition rules.
-                  maxItems: 3
                   description: >-
                     The parts of spec.tls that no member uses or is about to use, and that you can therefore still
                     remove: Client, Mutual (the requirement of a client certificate) or Peer.
