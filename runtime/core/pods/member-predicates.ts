@@ -37,8 +37,9 @@ export const wasBegun = (slot: Slot, incarnation: string): boolean =>
   slot.member.recordedPod === podName(slot, incarnation);
 
 /** Why the data of this slot was rejected, if it was. Its Pod stays down until the user intervenes. */
-export const refusalOf = ({ member }: Slot): ReasonWith<'dataRefused'> | undefined =>
-  member.status.phase === 'Failed'
+export const refusalOf = ({ member, incarnation }: Slot): ReasonWith<'dataRefused'> | undefined =>
+  // The slot may have returned to other data since, as after a restore that was undone.
+  member.status.phase === 'Failed' && (incarnation === undefined || incarnation === member.status.incarnation)
     ? reasonsWith('dataRefused').find((refusal) =>
         (member.status.conditions ?? []).some(({ type, reason }) => type === 'Ready' && reason === refusal),
       )
