@@ -48,6 +48,8 @@ import { type InProcessKube, kubeInProcess } from '../fakes/fake-kube-in-process
 import type { JsonObject } from '../fakes/fake-kube-schema.ts';
 import { fakeKubeStore, type Obj, type Store } from '../fakes/fake-kube-store.ts';
 import { createFakeKubelet, type FakeKubelet } from '../fakes/fake-kubelet.ts';
+import { createFakeNetwork, type FakeNetwork } from '../fakes/fake-network.ts';
+import { type Platform, SLOW_PLATFORM } from '../fakes/fake-platform.ts';
 import { findUntrustedCertificates, fingerprintOf } from './security/presented-certificates.ts';
 import { watchPastChanges } from './status/past-changes.ts';
 
@@ -95,6 +97,7 @@ export type Harness = {
   readonly etcd: FakeEtcd;
   readonly clock: FakeClock;
   readonly kubelet: FakeKubelet;
+  readonly network: FakeNetwork;
   readonly crossplane: FakeCrossplane;
   /** Every write by the controller, in order. */
   readonly writes: readonly string[];
@@ -123,6 +126,11 @@ export type Harness = {
   crash(): void;
   /** Crashes the controller. A new process starts after `ms`. */
   crashFor(ms: number): void;
+  /**
+   * From now on the platform is as slow as {@link SLOW_PLATFORM}, except for these delays, and `until` and `settled` wait
+   * ten times as long. Pass `{ ...INSTANT_PLATFORM, attachMs: 400_000 }` for a single delay.
+   */
+  slowDown(delays?: Partial<Platform>): void;
 
   /** Runs until `goal` holds and all components are idle. Fails after `limitMs` on the fake clock. */
   until(goal: (harness: Harness) => boolean | Promise<boolean>, what: string, limitMs?: number): Promise<void>;
@@ -221,6 +229,7 @@ export const createHarness = ({
   const server = kubeInProcess(store);
   const etcd = createFakeEtcd();
   const kubelet = createFakeKubelet({ store, clock, etcdOf: () => etcd });
+  const network = createFakeNetwork(store, clock);
   const crossplane = createFakeCrossplane(store, { namespace: NAMESPACE, name: CLUSTER }, clock.now);
   let interceptor: Interceptor | undefined;
   let tokens = 0;
@@ -229,6 +238,7 @@ export const createHarness = ({
   let calls = 0;
   let restartAt = 0;
   let downtimeMs = 0;
+  let limitFactor = 1;
   const writes: string[] = [];
   const events: RecordedEvent[] = [];
   const reconcileLog: string[] = [];
@@ -634,6 +644,7 @@ export const createHarness = ({
     let busy = false;
     if (crossplane.reconcile()) busy = true;
     if (await kubelet.work()) busy = true;
+    if (network.work()) busy = true;
     await yieldToEventLoop();
     const process = await ensureController();
     if (process?.dueIn() === 0) {
@@ -652,9 +663,12 @@ export const createHarness = ({
 
   const nextIn = (): number | undefined => {
     const back = restartAt > clock.elapsed() ? restartAt - clock.elapsed() : undefined;
-    const waits = [back ?? controller?.dueIn(), back ?? controller?.usersDueIn(), kubelet.nextIn()].filter(
-      (ms) => ms !== undefined,
-    );
+    const waits = [
+      back ?? controller?.dueIn(),
+      back ?? controller?.usersDueIn(),
+      kubelet.nextIn(),
+      network.nextIn(),
+    ].filter((ms) => ms !== undefined);
     return waits.length === 0 ? undefined : Math.min(...waits);
   };
 
@@ -665,7 +679,7 @@ export const createHarness = ({
     // Controller downtime does not count towards the limit.
     const spent = (): number => clock.elapsed() - (goal === undefined ? 0 : downtimeMs);
     const end = spent() + limitMs;
-    for (let iterations = 0; iterations < 5_000; iterations += 1) {
+    for (let iterations = 0; iterations < 5_000 * limitFactor; iterations += 1) {
       if (await runComponents()) continue;
       if (goal !== undefined && (await goal(harness))) return true;
       const left = end - spent();
@@ -681,6 +695,7 @@ export const createHarness = ({
     etcd,
     clock,
     kubelet,
+    network,
     crossplane,
     writes,
     get calls() {
@@ -713,8 +728,14 @@ export const createHarness = ({
       restartAt = clock.elapsed() + ms;
       downtimeMs += ms;
     },
+    slowDown: (delays) => {
+      const platform = { ...SLOW_PLATFORM, ...delays };
+      kubelet.slowDown(platform);
+      network.start(platform);
+      limitFactor = 10;
+    },
 
-    until: async (goal, what, limitMs = 900_000) => {
+    until: async (goal, what, limitMs = 900_000 * limitFactor) => {
       if (await runUntil(goal, limitMs)) return;
       assert.fail(
         `timed out waiting until ${what}\n${reconcileLog.slice(-12).join('\n')}\n${violations.join('\n')}\n${JSON.stringify(harness.quorum?.status, null, 1)}`,

@@ -13,6 +13,7 @@ import type {
   PersistentVolume,
   Pod,
   PodCondition,
+  Taint,
 } from 'kubernetes-types/core/v1.js';
 import {
   ANNOTATIONS,
@@ -27,6 +28,7 @@ import {
   PORTS,
   SEED_ROLE,
 } from '../../api/names.ts';
+import { quantityToNumber } from '../../api/util/quantity.ts';
 import type { SearchReport } from '../../runtime/core/lineage/search.ts';
 import { RESTORE_REQUEST_ENV } from '../../runtime/core/restore/seeding.ts';
 import type { StoreLocation } from '../../runtime/core/store/location.ts';
@@ -36,10 +38,17 @@ import { type Resource, resources, type Stored } from '../../runtime/ports/kube.
 import type { FakeEtcd, FakeExit, FakeProcess } from './fake-etcd.ts';
 import type { JsonObject } from './fake-kube-schema.ts';
 import type { Obj, Store } from './fake-kube-store.ts';
+import {
+  INSTANT_PLATFORM,
+  type Platform,
+  PRESSURE_INTERVAL_MS,
+  type SetupPhase,
+  setupPhases,
+} from './fake-platform.ts';
 
 type ContainerExit = FakeExit & { readonly reason?: string };
 
-/** Either etcd exits immediately, or the kubelet cannot create its container. */
+/** Either etcd exits immediately, or the kubelet cannot create its container and tries again every ten seconds. */
 export type StartFailure = { readonly exit?: ContainerExit; readonly waiting?: ContainerStateWaiting };
 
 /** `sidecar` keeps the Pod unready although etcd runs. */
@@ -54,8 +63,18 @@ export type FakeKubelet = {
   nextIn(): number | undefined;
   /** Kills the container, which is then restarted. */
   kill(pod: string, exit?: ContainerExit): void;
-  /** Stops the container and marks the Pod as failed, as an eviction does. */
+  /**
+   * Evicts the Pod as a kubelet that is short of disk space does, whether or not its container has started. The kubelet
+   * does so by itself ten seconds after each start if etcd's `ephemeral-storage` limit is below 1Mi.
+   */
   evict(pod: string): void;
+  /**
+   * Puts the node under disk pressure, or ends that with `over`. Its Pods keep running, the scheduler avoids it, and its
+   * kubelet rejects the Pods that name it.
+   */
+  pressure(node: string, over?: 'over'): void;
+  /** Gives the Pods that are scheduled from now on these delays, and starts the platform's rounds of disk pressure. */
+  slowDown(platform: Platform): void;
   /**
    * Makes the node unreachable, as if it had crashed or been partitioned. Kubernetes deletes its Pods after five
    * minutes, but they stay Terminating until the node returns or is marked out of service.
@@ -121,6 +140,8 @@ type PodRecord = {
   /** Whether the kubelet has observed the process exit. */
   ended: boolean;
   evicted: boolean;
+  /** When the kubelet finds that the container exceeds its `ephemeral-storage` limit. */
+  evictAt?: number | undefined;
   /** The PEM certificate currently mounted in each volume. Undefined until all Secrets exist. */
   mounted: ReadonlyMap<string, string> | undefined;
   /** The certificates annotation at the last Secret sync, and the time of the next sync. */
@@ -145,6 +166,23 @@ const SECRET_SYNC_MS = 60_000;
 const EVICTION_MS = 300_000;
 /** How long Kubernetes waits for a deleted Node to reappear before it removes its Pods. */
 const ORPHAN_MS = 40_000;
+/** The interval at which the kubelet tries a waiting container again, and at which it measures disk usage. */
+const HOUSEKEEPING_MS = 10_000;
+/** The ephemeral storage that etcd's log takes. */
+const LOG_BYTES = 2 ** 20;
+const DISK_PRESSURE: Taint = { key: 'node.kubernetes.io/disk-pressure', effect: 'NoSchedule' };
+
+const tolerates = ({ spec }: Stored<Pod>, taint: Taint): boolean =>
+  taint.effect === 'PreferNoSchedule' ||
+  (spec?.tolerations ?? []).some(
+    ({ key, operator, value = '', effect }) =>
+      (!key || key === taint.key) &&
+      (!effect || effect === taint.effect) &&
+      (operator === 'Exists' || value === (taint.value ?? '')),
+  );
+
+const ephemeralLimit = ({ spec }: Stored<Pod>): string | undefined =>
+  spec?.containers.find(({ name }) => name === CONTAINER)?.resources?.limits?.['ephemeral-storage'];
 
 export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   const { store, clock } = options;
@@ -168,6 +206,10 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
   let heldSeeds: RegExp | undefined;
   let sidecar: string | undefined;
   let changes = 0;
+  let platform = INSTANT_PLATFORM;
+  const setups = new Map<string, readonly SetupPhase[]>();
+  /** The next beginning or end of the platform's disk pressure. */
+  let pressureTurn: { readonly at: number; readonly round: number; readonly over?: 'over' } | undefined;
 
   store.onChange(() => {
     changes += 1;
@@ -187,6 +229,26 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     const metadata = { ...node(name)?.metadata, name, labels: { 'kubernetes.io/hostname': name } };
     const allocatable = { cpu: '16', memory: '64Gi' };
     store.put(resources.nodes, { metadata, spec, status: { conditions, allocatable } } as unknown as Obj);
+  };
+  const isUnderPressure = (name: string): boolean =>
+    node(name)?.spec?.taints?.some(({ key }) => key === DISK_PRESSURE.key) === true;
+  const pressure = (name: string, over?: 'over'): void => {
+    const { spec, ...rest } = node(name) ?? {};
+    const others = spec?.taints?.filter(({ key }) => key !== DISK_PRESSURE.key) ?? [];
+    const taints = over === undefined ? [...others, DISK_PRESSURE] : others;
+    if (spec !== undefined) store.put(resources.nodes, { ...rest, spec: { ...spec, taints } } as unknown as Obj);
+  };
+  const turnPressure = (): boolean => {
+    if (pressureTurn === undefined || pressureTurn.at > clock.elapsed()) return false;
+    const { at: due, round, over } = pressureTurn;
+    pressure(nodes[round % nodes.length] ?? '', over);
+    pressureTurn =
+      over === undefined
+        ? { at: due + platform.pressureMs, round, over: 'over' }
+        : platform.pressureMs > 0
+          ? { at: due - platform.pressureMs + PRESSURE_INTERVAL_MS, round: round + 1 }
+          : undefined;
+    return true;
   };
   /** The node that this local volume is pinned to. */
   const pinnedNode = (volume: Obj | undefined): string | undefined => {
@@ -240,6 +302,51 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       };
     });
 
+  /** The Pod is ready if its containers are and all its readiness gates are open, which other controllers decide. */
+  const readiness = (pod: Stored<Pod>, areContainersReady: boolean): PodCondition[] => {
+    const gates = pod.spec?.readinessGates?.map(({ conditionType }) => conditionType) ?? [];
+    const set = pod.status?.conditions?.filter(({ type }) => gates.includes(type)) ?? [];
+    const isOpen = set.filter(({ status }) => status === 'True').length === gates.length;
+    const own = conditions(pod, {
+      PodScheduled: { status: 'True' },
+      Ready: { status: areContainersReady && isOpen ? 'True' : 'False' },
+      ContainersReady: { status: areContainersReady ? 'True' : 'False' },
+    });
+    return [...own, ...set];
+  };
+
+  /** What the Pod still waits for on a slow platform. The first call starts its setup. */
+  const setupPhase = (pod: Stored<Pod>): SetupPhase | undefined => {
+    const { uid } = pod.metadata;
+    const phases =
+      setups.get(uid) ?? setupPhases(platform, { from: clock.elapsed(), hasVolume: claimName(pod) !== undefined });
+    setups.set(uid, phases);
+    return phases.find(({ until }) => until > clock.elapsed());
+  };
+
+  /** The kubelet removes the container of an evicted Pod at once, and then no longer knows how it ended. */
+  const evict = (pod: Stored<Pod>, message: string): void => {
+    const record = records.get(pod.metadata.uid);
+    if (record !== undefined) {
+      stopProcess(record, 'stop');
+      record.evicted = true;
+    }
+    const terminated = {
+      exitCode: 137,
+      reason: 'ContainerStatusUnknown',
+      message: 'The container could not be located when the pod was terminated',
+    };
+    setStatus(pod, {
+      phase: 'Failed',
+      reason: 'Evicted',
+      message,
+      conditions: readiness(pod, false),
+      containerStatuses: [
+        { name: CONTAINER, image: '', imageID: '', ready: false, restartCount: 0, state: { terminated } },
+      ],
+    });
+  };
+
   const schedule = (pod: Stored<Pod>): void => {
     const { namespace, name, uid } = pod.metadata;
     const pvcName = claimName(pod);
@@ -248,7 +355,10 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
         ? undefined
         : store.get({ resource: resources.persistentvolumeclaims, namespace, name: pvcName });
     const pin = pinnedNode(volume);
-    const usable = nodes.filter((nodeName) => !lost.has(nodeName) && node(nodeName)?.spec?.unschedulable !== true);
+    const usable = nodes.filter((nodeName) => {
+      const { unschedulable: isCordoned, taints = [] } = node(nodeName)?.spec ?? {};
+      return !lost.has(nodeName) && isCordoned !== true && taints.every((taint) => tolerates(pod, taint));
+    });
     const why =
       unschedulable?.test(name) === true || judgePod?.(pod)?.unschedulable === true
         ? '0/3 nodes are available: 3 Insufficient memory.'
@@ -260,7 +370,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
               ? 'waiting for the volume'
               : pin !== undefined && !usable.includes(pin)
                 ? `0/${nodes.length} nodes are available: 1 node(s) had untolerated taint, ${nodes.length - 1} node(s) didn't match PersistentVolume's node affinity.`
-                : undefined;
+                : usable.length === 0
+                  ? `0/${nodes.length} nodes are available: ${nodes.length} node(s) had untolerated taint.`
+                  : undefined;
     if (why !== undefined) {
       setStatus(pod, {
         phase: 'Pending',
@@ -306,7 +418,12 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     const judged = judgePod?.(pod);
     record.failure =
       (judged?.exit ?? judged?.waiting) ? judged : failures.find(([pattern]) => pattern.test(record.name))?.[1];
-    if (record.failure?.waiting !== undefined) return;
+    if (record.failure?.waiting !== undefined) {
+      record.restartAt = clock.elapsed() + HOUSEKEEPING_MS;
+      return;
+    }
+    const limit = quantityToNumber(ephemeralLimit(pod) ?? '') ?? LOG_BYTES;
+    if (limit > 0 && limit < LOG_BYTES) record.evictAt ??= clock.elapsed() + HOUSEKEEPING_MS;
     record.starts += 1;
     record.startedAt = stamp();
     record.ended = false;
@@ -354,7 +471,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
         : {
             waiting:
               record.starts === 0
-                ? (record.failure?.waiting ?? { reason: 'ContainerCreating' })
+                ? (setupPhase(pod)?.waiting ?? record.failure?.waiting ?? { reason: 'ContainerCreating' })
                 : {
                     reason: 'CrashLoopBackOff',
                     message: `back-off ${backOffMs(record) / 1_000}s restarting failed container=${CONTAINER} pod=${record.name}_${record.namespace}(${pod.metadata.uid})`,
@@ -497,7 +614,14 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
 
   /** Runs `etcd --version` in a Pod that was created with a node. */
   const runImageCheck = (pod: Stored<Pod>): void => {
-    const { exit, waiting } = judgePod?.(pod) ?? {};
+    if (pod.status?.phase === 'Failed') return;
+    if (!setups.has(pod.metadata.uid) && isUnderPressure(pod.spec?.nodeName ?? '')) {
+      const message = 'Pod was rejected: The node had condition: [DiskPressure]. ';
+      setStatus(pod, { phase: 'Failed', reason: 'Evicted', message });
+      return;
+    }
+    const judged = judgePod?.(pod);
+    const [exit, waiting] = [judged?.exit, setupPhase(pod)?.waiting ?? judged?.waiting];
     const exitCode = exit?.reason === 'StartError' ? exit.exitCode : 0;
     const state = waiting ? { waiting } : { terminated: { exitCode, message: exit?.terminationMessage ?? '' } };
     const status = { name: CONTAINER, image: '', imageID: '', ready: false, restartCount: 0, state };
@@ -527,6 +651,10 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       return true;
     }
     if (record.evicted) return false;
+    if (record.evictAt !== undefined && record.evictAt <= clock.elapsed()) {
+      evict(pod, `Pod ephemeral local storage usage exceeds the total limit of containers ${ephemeralLimit(pod)}. `);
+      return true;
+    }
     if (pod.metadata.labels?.[LABELS.role] === PLACEHOLDER_ROLE) {
       record.restartAt = undefined;
       setStatus(pod, { phase: 'Succeeded' });
@@ -536,8 +664,10 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       record.restartAt = clock.elapsed() + 500;
       return false;
     }
+    const setup = setupPhase(pod);
+    if (setup !== undefined) record.restartAt = setup.until;
     if (pod.metadata.labels?.[LABELS.role] === SEED_ROLE) {
-      runSeedPod(pod, record);
+      if (setup === undefined) runSeedPod(pod, record);
       return changes !== before;
     }
     const mounted = mount(pod, record);
@@ -572,10 +702,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     const status: NonNullable<Pod['status']> = {
       phase: record.starts === 0 ? 'Pending' : 'Running',
       podIP: record.ip,
-      conditions: conditions(pod, {
-        PodScheduled: { status: 'True' },
-        Ready: { status: ready && others.length === 0 ? 'True' : 'False' },
-      }),
+      conditions: readiness(pod, ready && others.length === 0),
       containerStatuses: [containerStatus(pod, record, ready), ...others],
     };
     setStatus(pod, status);
@@ -584,6 +711,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
 
   /** Kills the processes of force-deleted Pods, as the kubelet's garbage collection does. */
   const reap = (present: ReadonlySet<string>): void => {
+    for (const uid of setups.keys()) if (!present.has(uid)) setups.delete(uid);
     for (const [uid, record] of records) {
       if (present.has(uid)) continue;
       stopProcess(record, 'kill');
@@ -627,7 +755,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
 
   return {
     work: async () => {
-      let any = evictDue();
+      let any = [evictDue(), turnPressure()].includes(true);
       const present = pods();
       reap(new Set(present.map(({ metadata }) => metadata.uid)));
       for (const pod of present) if (await syncPod(pod)) any = true;
@@ -654,6 +782,13 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
         if (changed) due.push(Math.max(0, record.nextSyncAt - clock.elapsed()));
       }
       for (const { at: evictionAt } of evictions.values()) due.push(Math.max(0, evictionAt - clock.elapsed()));
+      const moments = [
+        pressureTurn?.at,
+        ...[...records.values()].map(({ evictAt }) => evictAt),
+        ...[...setups.values()].flat().map(({ until }) => until),
+      ];
+      for (const moment of moments)
+        if (moment !== undefined && moment > clock.elapsed()) due.push(moment - clock.elapsed());
       return due.length === 0 ? undefined : Math.min(...due);
     },
     kill: (pod, exit) => {
@@ -661,15 +796,15 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       if (exit !== undefined) own.failure = { exit };
       stopProcess(own, 'kill');
     },
-    evict: (pod) => {
-      const { own: record, object } = byName(pod);
-      stopProcess(record, 'stop');
-      record.evicted = true;
-      setStatus(object, {
-        phase: 'Failed',
-        reason: 'Evicted',
-        conditions: conditions(object, { Ready: { status: 'False' } }),
-      });
+    evict: (name) => {
+      const pod = pods().find(({ metadata, spec }) => metadata.name === name && spec?.nodeName !== undefined);
+      if (pod === undefined) throw new TypeError(`Pod ${name} is not scheduled on any node`);
+      evict(pod, 'The node was low on resource: ephemeral-storage. ');
+    },
+    pressure,
+    slowDown: (delays) => {
+      platform = delays;
+      if (delays.pressureMs > 0) pressureTurn ??= { at: clock.elapsed(), round: 0 };
     },
     cordon: (name, back) => putNode(name, 'True', back === undefined ? { unschedulable: true } : {}),
     loseKubelet,
