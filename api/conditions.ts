@@ -35,7 +35,7 @@ export const CONDITIONS = {
     PlacementHealthy: PLACEMENT_HEALTHY,
     BackupHealthy: `${BACKUP_HEALTHY} Only with spec.backup.`,
     ExternalServiceReady:
-      'The external Service has an address and routes to the members, and the server certificate has its names. Only with spec.externalService. It does not affect Ready.',
+      'The external Service has an address and routes to the members, and the server certificate has its names. Only with spec.externalService. The cluster is Stalled if the Service is refused, or still lacks an address or a name after spec.progressDeadlineSeconds.',
     PolicyCompliant: 'The cluster is within the limits of every EtcdPolicy that selects it.',
     Exposed:
       'The spec requests TLS or authentication, but they can be bypassed or are not enforced yet. The message explains how to fix that.',

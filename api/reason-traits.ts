@@ -120,6 +120,7 @@ const TRAITS = {
   PolicyBroken: ['policyRefusal'],
   PolicyMissing: [],
 
+  ObjectRefused: [],
   StorageKept: [],
   TlsRemovalRefused: [],
   NamesRefused: [],

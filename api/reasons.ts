@@ -94,10 +94,12 @@ export const REASONS = {
   PolicyViolated:
     'The cluster violates a policy limit but is not affected, because it predates the limit or the policy is in Audit mode. Change the spec as described in the message.',
   PolicyBroken:
-    "A patch in an EtcdPolicy cannot be applied, and the policy's owner must fix it. A running cluster keeps its current configuration.",
+    "A patch in an EtcdPolicy cannot be applied or would cut off the members, and the policy's owner must fix it. A running cluster keeps its current configuration.",
   PolicyMissing:
     'No EtcdPolicy exists, although one is installed with the operator. Clusters keep the settings from the deleted policies. Reapply the policies.',
 
+  ObjectRefused:
+    'The API server refuses an object that the cluster needs, for example because it is invalid or exceeds a quota. The rest of the spec is applied. Correct what the message names; the operator keeps trying.',
   StorageKept:
     'The spec requests a storage change that a running cluster cannot make, so it keeps its current storage. Follow the instructions in the message.',
   TlsRemovalRefused:
@@ -368,7 +370,7 @@ export const REASONS = {
   ScheduleSuspended:
     'spec.suspend is true, or spec.backup.suspend of the EtcdCluster, so scheduled runs are skipped. Set it to false to resume.',
   ScheduleInvalid:
-    'The schedule or its time zone is invalid, or the schedule never fires. Correct spec.schedule or spec.timeZone of the schedule, or the same fields in spec.backup of the EtcdCluster.',
+    'The schedule or its time zone is invalid, or the schedule never fires. Correct spec.schedule or spec.timeZone of the schedule, or the same fields in spec.backup or spec.defragmentation of the EtcdCluster.',
   LastSnapshotRunning:
     'The EtcdCluster is being deleted along with its data, so its members keep running until a final snapshot is stored. Wait, or skip the snapshot as described in the message.',
   LastSnapshotFailed:

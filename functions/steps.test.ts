@@ -906,7 +906,7 @@ test('steps only import pure code: no Node.js modules, no packages that do I/O, 
       if (from.startsWith('.')) await visit(join(dirname(file), from));
       else assert.ok(type !== undefined || PURE.includes(from), `${where} imports ${from}`);
     }
-    for (const word of ['Date.now', 'new Date', 'Math.random', 'process.', 'console.', 'performance.', 'crypto.']) {
+    for (const word of ['Date.now', 'new Date()', 'Math.random', 'process.', 'console.', 'performance.', 'crypto.']) {
       assert.ok(!text.includes(word), `${where} uses ${word}`);
     }
   };

@@ -125,3 +125,10 @@ spec:
                   type: array
                   items: {type: string}
                   description: Unrelated Certificates that have a name in spec.certificates, as Kind/name.
+                unissued:
+                  type: object
+                  description: The first required Certificate that is not ready, once that has lasted 30 seconds.
+                  properties:
+                    name: {type: string, description: Name of the Certificate.}
+                    since: {type: string, format: date-time, description: Since when it has not been ready.}
+                    missingIssuer: {type: string, description: 'Its Issuer or ClusterIssuer as Kind/name, if that does not exist.'}

@@ -3468,6 +3468,33 @@ spec:
                   description: >-
                     Unrelated objects that have a name that this cluster needs, as Kind/name. The operator leaves them
                     unchanged and continues once they are gone.
+                stalledBy:
+                  type: object
+                  description: >-
+                    Set while the cluster is Stalled because of an object that is refused or cannot work, or because of
+                    a value that an EtcdPolicy may have given it.
+                  properties:
+                    reason: {type: string, description: Reason of the Stalled condition.}
+                    object: {type: string, description: 'The object, as Kind/name. Unset if the stall has another cause.'}
+                    sources:
+                      type: array
+                      description: Where the values that can cause the stall come from.
+                      items:
+                        type: object
+                        properties:
+                          field: {type: string, description: 'The field, such as spec.resources. Unset for a patch of a generated object.'}
+                          policy: {type: string, description: The EtcdPolicy that gives the value. Unset if the EtcdCluster has it.}
+                          patchTarget: {type: string, description: Target of the policy's patch. Unset for a default.}
+                refusedObjects:
+                  type: array
+                  description: Objects that the API server has refused, and that stay as they are until the next attempt.
+                  items:
+                    type: object
+                    properties:
+                      key: {type: string, description: Name of the object in the Composition.}
+                      message: {type: string, description: The API server's error.}
+                      inputHash: {type: string, description: Hash of the spec and the policies. A change of either starts an attempt at once.}
+                      retryAt: {type: string, format: date-time, description: When the next attempt is due.}
                 lastRecovery:
                   type: string
                   description: >-

@@ -235,6 +235,23 @@ export interface EtcdCertificateSetSpec {
    */
   crossplane?: EtcdCertificateSetCrossplane;
 }
+/**
+ * The first required Certificate that is not ready, once that has lasted 30 seconds.
+ */
+export interface EtcdCertificateSetUnissued {
+  /**
+   * Name of the Certificate.
+   */
+  name?: string;
+  /**
+   * Since when it has not been ready.
+   */
+  since?: string;
+  /**
+   * Its Issuer or ClusterIssuer as Kind/name, if that does not exist.
+   */
+  missingIssuer?: string;
+}
 export interface EtcdCertificateSetCondition {
   lastTransitionTime: string;
   message?: string;
@@ -251,6 +268,10 @@ export interface EtcdCertificateSetStatus {
    * Unrelated Certificates that have a name in spec.certificates, as Kind/name.
    */
   takenNames?: string[];
+  /**
+   * The first required Certificate that is not ready, once that has lasted 30 seconds.
+   */
+  unissued?: EtcdCertificateSetUnissued;
   /**
    * Conditions of the resource.
    */

@@ -2659,6 +2659,55 @@ export interface EtcdClusterGrowth {
    */
   quotaBackendBytes?: number;
 }
+export interface EtcdClusterStalledBySource {
+  /**
+   * The field, such as spec.resources. Unset for a patch of a generated object.
+   */
+  field?: string;
+  /**
+   * The EtcdPolicy that gives the value. Unset if the EtcdCluster has it.
+   */
+  policy?: string;
+  /**
+   * Target of the policy's patch. Unset for a default.
+   */
+  patchTarget?: string;
+}
+/**
+ * Set while the cluster is Stalled because of an object that is refused or cannot work, or because of a value that an EtcdPolicy may have given it.
+ */
+export interface EtcdClusterStalledBy {
+  /**
+   * Reason of the Stalled condition.
+   */
+  reason?: string;
+  /**
+   * The object, as Kind/name. Unset if the stall has another cause.
+   */
+  object?: string;
+  /**
+   * Where the values that can cause the stall come from.
+   */
+  sources?: EtcdClusterStalledBySource[];
+}
+export interface EtcdClusterRefusedObject {
+  /**
+   * Name of the object in the Composition.
+   */
+  key?: string;
+  /**
+   * The API server's error.
+   */
+  message?: string;
+  /**
+   * Hash of the spec and the policies. A change of either starts an attempt at once.
+   */
+  inputHash?: string;
+  /**
+   * When the next attempt is due.
+   */
+  retryAt?: string;
+}
 export interface EtcdClusterCondition {
   lastTransitionTime: string;
   message?: string;
@@ -2759,6 +2808,14 @@ export interface EtcdClusterStatus {
    * Unrelated objects that have a name that this cluster needs, as Kind/name. The operator leaves them unchanged and continues once they are gone.
    */
   takenNames?: string[];
+  /**
+   * Set while the cluster is Stalled because of an object that is refused or cannot work, or because of a value that an EtcdPolicy may have given it.
+   */
+  stalledBy?: EtcdClusterStalledBy;
+  /**
+   * Objects that the API server has refused, and that stay as they are until the next attempt.
+   */
+  refusedObjects?: EtcdClusterRefusedObject[];
   /**
    * Source of the last recovery from quorum loss, and what was lost. The EtcdQuorum lists all recoveries in status.recovered.
    */

@@ -35,3 +35,7 @@ rules:
   - apiGroups: [cert-manager.io]
     resources: [certificates, issuers]
     verbs: [get, list, watch, create, update, patch, delete]
+  # The certificates step checks whether the issuer of a certificate that is not being issued exists.
+  - apiGroups: [cert-manager.io]
+    resources: [clusterissuers]
+    verbs: [get, list, watch]

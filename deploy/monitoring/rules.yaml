@@ -26,7 +26,7 @@ groups:
           summary: "{{ $labels.namespace }}/{{ $labels.cluster }} is not available to clients"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdclusterunavailable
       - alert: EtcdClusterNeedsDecision
-        expr: max by (reason) (etcd_operator_cluster_conditions{type="Stalled",status="True"}) > 0
+        expr: max by (reason) (etcd_operator_cluster_conditions{type="Stalled",status="True"} or etcd_operator_clusters_stalled_by_object) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

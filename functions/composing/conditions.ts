@@ -45,8 +45,28 @@ export const transitionTimes = (object: object | undefined): readonly number[] =
   return conditions.map((condition) => Date.parse(String(asRecord(condition).lastTransitionTime)));
 };
 
-/** The Ready condition as it is stored, with its transition time. */
-export const storedReady = (object: object | undefined): Readonly<Record<string, unknown>> | undefined => {
+const storedCondition = (
+  object: object | undefined,
+  type: KnownType,
+): Readonly<Record<string, unknown>> | undefined => {
   const { conditions } = asRecord(asRecord(object).status);
-  return Array.isArray(conditions) ? conditions.map(asRecord).find(({ type }) => type === 'Ready') : undefined;
+  return Array.isArray(conditions) ? conditions.map(asRecord).find((condition) => condition.type === type) : undefined;
+};
+
+/** The Ready condition as it is stored, with its transition time. */
+export const storedReady = (object: object | undefined): Readonly<Record<string, unknown>> | undefined =>
+  storedCondition(object, 'Ready');
+
+/** When a condition last changed, in milliseconds since the epoch. NaN if that is unknown. */
+export const transitionTime = (object: object | undefined, type: KnownType): number =>
+  Date.parse(String(storedCondition(object, type)?.lastTransitionTime));
+
+/**
+ * Whether a composite resource's conditions were written for an earlier spec. Crossplane writes the conditions of all
+ * steps at once, and records the generation in its own.
+ */
+export const hasOutdatedConditions = (composite: object | undefined): boolean => {
+  const written =
+    storedCondition(composite, 'Synced')?.observedGeneration ?? storedReady(composite)?.observedGeneration;
+  return written !== undefined && written !== asRecord(asRecord(composite).metadata).generation;
 };

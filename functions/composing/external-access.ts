@@ -2,7 +2,7 @@
 import type { Service } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumAuth } from '../../api/generated/etcdquorum.gen.ts';
 import { isAddress, urlHost } from '../../api/hosts.ts';
-import { LABELS, PORTS, ROLE_VOTER } from '../../api/names.ts';
+import { LABELS, ROLE_VOTER } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Cluster } from './cluster.ts';
 import { observedQuorum } from './cluster-state.ts';
@@ -98,7 +98,10 @@ export const externalEndpoint = (request: RunFunctionRequest, cluster: Cluster):
   const service = observedExternalService(request);
   const [host] = cluster.spec.externalService?.names ?? [];
   if (service === undefined || host === undefined) return undefined;
-  const balancedPort = loadBalancerAddresses(service).length > 0 ? PORTS.client : undefined;
-  const port = service.spec?.type === 'NodePort' ? service.spec.ports?.[0]?.nodePort : balancedPort;
+  // A policy may have changed the port, or added others.
+  const { type, ports = [] } = service.spec ?? {};
+  const client = ports.find(({ name }) => name === 'client') ?? ports[0];
+  const balancedPort = loadBalancerAddresses(service).length > 0 ? client?.port : undefined;
+  const port = type === 'NodePort' ? client?.nodePort : balancedPort;
   return port === undefined ? undefined : `https://${urlHost(host)}:${port}`;
 };

@@ -24,10 +24,10 @@ import { composeExternalService } from './external-service.ts';
 import { networkPolicy } from './network-policy.ts';
 import { oldNames } from './old-names.ts';
 
-const PEER_KEY = 'peer-service';
-const CLIENT_KEY = 'client-service';
-const OLD_NAMES_KEY = 'old-names';
-const POLICY_KEY = 'network-policy';
+export const PEER_KEY = 'peer-service';
+export const CLIENT_KEY = 'client-service';
+export const OLD_NAMES_KEY = 'old-names';
+export const POLICY_KEY = 'network-policy';
 
 export const composeNetwork: Compose = handleRenderErrors((request) => {
   checkRenderVersion(request);

@@ -33,6 +33,7 @@ import {
   UNPROTECTED,
 } from '../composing/external-access.ts';
 import type { Condition, Resource, RunFunctionRequest } from '../composing/protocol.ts';
+import { refusalMessages } from '../composing/refused-objects.ts';
 import type { Contribution } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { addedUsage, exhaustedQuota, QUOTAS_REQUIRED, quotasRequirement } from './service-quota.ts';
@@ -170,13 +171,9 @@ const openCondition = (request: RunFunctionRequest, cluster: Cluster, desired: S
   const service = `Service ${externalServiceName(cluster.name)}`;
   const observed = observedExternalService(request);
   if (observed === undefined || isDeleting(observed) || !isOpen(observed) || specHash(observed) !== specHash(desired)) {
-    const synced = findCondition(request.observed?.composite?.resource, 'Synced');
-    return synced?.status === 'False'
-      ? condition(
-          'False',
-          'ExternalServiceRejected',
-          `Crossplane has not applied ${service} (${synced.message}). The Events of this EtcdCluster give the cause, such as a node port that is taken.`,
-        )
+    const refusal = refusalMessages(request).get(EXTERNAL_SERVICE_KEY);
+    return refusal !== undefined
+      ? condition('False', 'ExternalServiceRejected', `The API server refuses ${service}: ${refusal}.`)
       : condition('False', 'ExternalServicePending', `Waiting for Crossplane to apply ${service}.`);
   }
   const endpoint = externalEndpoint(request, cluster);

@@ -154,7 +154,7 @@ export const effectiveSpec = (
 };
 
 /** Converts a JSON pointer such as `/spec/nodeSelector/disk` to `nodeSelector.disk`. */
-const pointerToField = (pointer: string): string =>
+export const pointerToField = (pointer: string): string =>
   pointer
     .split('/')
     .slice(2)

@@ -53,6 +53,20 @@ const refused: readonly (readonly [EtcdPolicyPatchTarget, EtcdPolicyPatchOperati
   ['EtcdMember', { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'x' }, /the etcd container/],
   ['EtcdMember', { op: 'remove', path: '/spec/template/spec/containers/0' }, /the etcd container/],
   ['EtcdMember', { op: 'remove', path: '/spec/template/metadata/labels' }, /the operator's Pod labels/],
+  ['EtcdMember', { op: 'remove', path: '/spec/template/metadata/labels/app.kubernetes.io~1name' }, /Pod labels/],
+  ['EtcdMember', { op: 'replace', path: '/spec/template/spec/subdomain', value: 'x' }, /the Pod's subdomain/],
+  [
+    'Service',
+    { op: 'replace', path: '/spec/ports/0/targetPort', value: 2397 },
+    /house, patch of Service: clients could not reach etcd, because Service demo-client needs/,
+  ],
+  ['Service', { op: 'replace', path: '/spec/ports/0/port', value: 443 }, /needs TCP port 2379/],
+  ['Service', { op: 'replace', path: '/spec/ports/0/protocol', value: 'UDP' }, /needs TCP port 2379/],
+  ['Service', { op: 'add', path: '/spec/ports/0/targetPort', value: 'peer' }, /needs TCP port 2379/],
+  ['Service', { op: 'replace', path: '/spec/ports', value: 'none' }, /needs TCP port 2379/],
+  ['Service', { op: 'replace', path: '/spec/type', value: 'ExternalName' }, /would not select the members/],
+  ['Service', { op: 'add', path: '/spec/clusterIP', value: '' }, /Service demo needs clusterIP: None/],
+  ['Service', { op: 'add', path: '/spec/publishNotReadyAddresses', value: false }, /cannot find each other/],
   ['Service', { op: 'replace', path: '/spec/selector', value: {} }, /the Service selector/],
   ['EtcdMember', { op: 'add', path: '/spec/helperPods', value: {} }, /spec fields other than template/],
   ['HelperPod', { op: 'add', path: '/spec/hostNetwork', value: true }, /HelperPod: .*spec fields other than affinity/],
@@ -67,6 +81,30 @@ for (const [target, operation, message] of refused) {
     assert.match(accepted(response)?.message ?? '', message);
   });
 }
+
+test("a Service may lead to etcd's port by name, or to a sidecar", () => {
+  const target = (value: string | number) =>
+    patching('Service', { op: 'replace', path: '/spec/ports/0/targetPort', value });
+  const proxy = { name: 'proxy', image: 'proxy', ports: [{ name: 'proxy', containerPort: 8379 }] };
+  const sidecar = {
+    ...patching('EtcdMember', { op: 'add', path: '/spec/template/spec/containers/-', value: proxy }),
+    metadata: { name: 'proxy' },
+  };
+  for (const value of ['client', 'proxy', 8379])
+    assert.equal(accepted(pipeline([target(value), sidecar]))?.status, 'True');
+});
+
+test('the patch that breaks a Service is named, unless a later one mends it', () => {
+  const named = (name: string, operation: EtcdPolicyPatchOperation) => ({
+    ...patching('Service', operation),
+    metadata: { name },
+  });
+  const removes = named('a', { op: 'replace', path: '/spec/ports', value: [] });
+  const labels = named('b', { op: 'add', path: '/metadata/labels/team', value: 'x' });
+  const adds = named('c', { op: 'add', path: '/spec/ports/-', value: { port: 2379 } });
+  assert.match(accepted(pipeline([removes, labels]))?.message ?? '', /^EtcdPolicy a,/);
+  assert.equal(accepted(pipeline([removes, labels, adds]))?.status, 'True');
+});
 
 test('a patch may change the resources of the etcd container', () => {
   const path = '/spec/template/spec/containers/0/resources';

@@ -1,5 +1,8 @@
-/** The `Overrides` step applies policy patches to the objects that earlier steps have composed. */
-import type { Service } from 'kubernetes-types/core/v1.js';
+/**
+ * The `Overrides` step applies policy patches to the objects that earlier steps have composed. As the last step, it also
+ * withholds those that the API server has refused.
+ */
+import type { Container, Service } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicyPatch, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
 import { CONTAINER, GROUP, LABELS } from '../../api/names.ts';
@@ -7,24 +10,42 @@ import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Refusal } from '../composing/accepted.ts';
 import { annotationsOf, asRecord, clusterAsWritten, getPolicyResult, isBlockedByPolicy } from '../composing/cluster.ts';
 import { hasFinishedBootstrap, observedQuorum } from '../composing/cluster-state.ts';
-import { EXTERNAL_SERVICE_KEY, observedExternalService } from '../composing/external-access.ts';
+import { EXTERNAL_SERVICE_KEY } from '../composing/external-access.ts';
 import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
+import { withoutRefusedObjects } from '../composing/refused-objects.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { existingSlots, hasMembers } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
+import { CLIENT_KEY, PEER_KEY } from '../network/compose.ts';
 import { unchangedService } from '../network/external-service.ts';
 import { respondBlocked, respondRefused } from '../status/compose.ts';
 import type { PolicyContribution } from './effective.ts';
 import { patchHelperPods } from './helper-patches.ts';
 import { applyPolicyPatch, type PatchResult, type ProtectedFields } from './patches.ts';
+import { clientTargets, serviceDefect } from './service-patches.ts';
 
 export const composeOverrides: Compose = handleRenderErrors((request) => {
   checkRenderVersion(request);
+  return withoutRefusedObjects(request, respondPatched(request));
+});
+
+const respondPatched: Compose = (request) => {
   // Custom functions may have added objects.
   if (isBlockedByPolicy(request)) return withResources(respond(request, {}), []);
   const contributions = (getPolicyResult(request).accepted?.given ?? []) as PolicyContribution[];
-  const results = Object.entries(request.desired?.resources ?? {}).map(([key, resource]) => {
-    const { resource: changed, problem } = applyOverrides(resource, contributions);
+  const desired = Object.entries(request.desired?.resources ?? {});
+  const findDefect = (key: string, rendered: Resource): FindDefect =>
+    OWN_SERVICES.includes(key)
+      ? (patched) =>
+          serviceDefect(
+            rendered.resource as Service,
+            patched,
+            clientTargets(memberContainers(request, contributions)),
+            key === EXTERNAL_SERVICE_KEY,
+          )
+      : () => undefined;
+  const results = desired.map(([key, resource]) => {
+    const { resource: changed, problem } = applyOverrides(resource, contributions, findDefect(key, resource));
     return { key, problem, resource: problem === undefined ? changed : fallbackResource(request, key, resource) };
   });
   const problem = results.find((result) => result.problem !== undefined)?.problem;
@@ -36,7 +57,20 @@ export const composeOverrides: Compose = handleRenderErrors((request) => {
   // A new cluster gets no objects at all, whichever kind the patch targets, since it may be needed for isolation.
   const existing = results.filter(({ key }) => request.observed?.resources?.[key] !== undefined);
   return withResources(hasMembers(request, cluster) ? refused : respondBlocked(request, refusal), existing);
-});
+};
+
+/** A Service that a custom step adds may have any purpose. */
+const OWN_SERVICES = [PEER_KEY, CLIENT_KEY, EXTERNAL_SERVICE_KEY];
+
+/** The containers of a member's Pod, including those that patches add. */
+const memberContainers = (request: RunFunctionRequest, contributions: readonly PolicyContribution[]): Container[] => {
+  const member = Object.values(request.desired?.resources ?? {}).find(
+    ({ resource }) => asRecord(resource).kind === 'EtcdMember',
+  );
+  const patched = applyOverrides(member ?? {}, contributions, () => undefined).resource.resource;
+  const { initContainers = [], containers = [] } = templateOf(patched ?? {});
+  return [initContainers, containers].flat() as Container[];
+};
 
 /** Replaces the desired objects of a response. */
 const withResources = (
@@ -53,8 +87,12 @@ const PROTECTED: {
 } = {
   EtcdMember: {
     'spec fields other than template': (object) => ({ ...asRecord(asRecord(object).spec), template: undefined }),
-    "the operator's Pod labels": (object) =>
-      operatorKeys(asRecord(asRecord(asRecord(asRecord(object).spec).template).metadata).labels),
+    "the operator's Pod labels": (object) => {
+      const { labels } = asRecord(asRecord(asRecord(asRecord(object).spec).template).metadata);
+      // The Services and the NetworkPolicy select on the application's name too.
+      return [operatorKeys(labels), asRecord(labels)['app.kubernetes.io/name']];
+    },
+    "the Pod's subdomain, by which the members find each other": (object) => templateOf(object).subdomain,
     'the Pod volumes': (object) => templateOf(object).volumes,
     'the etcd container, except for its resources': (object) => ({ ...etcdContainer(object), resources: undefined }),
   },
@@ -83,7 +121,14 @@ const etcdContainer = (object: object): object =>
 
 type OverrideResult = { readonly resource: Resource; readonly problem?: string };
 
-const applyOverrides = (resource: Resource, contributions: readonly PolicyContribution[]): OverrideResult => {
+/** Why a patched object cannot work. */
+type FindDefect = (patched: object) => string | undefined;
+
+const applyOverrides = (
+  resource: Resource,
+  contributions: readonly PolicyContribution[],
+  findDefect: FindDefect,
+): OverrideResult => {
   const rendered = resource.resource;
   const kind = asRecord(rendered).kind;
   if (rendered === undefined || typeof kind !== 'string' || !Object.hasOwn(PROTECTED, kind)) return { resource };
@@ -95,15 +140,21 @@ const applyOverrides = (resource: Resource, contributions: readonly PolicyContri
     Object.fromEntries(Object.entries(annotations).filter(([key]) => !Object.hasOwn(own, key))),
   );
   const protectedFields = { ...ALWAYS_PROTECTED, ...PROTECTED[kind as keyof typeof PROTECTED] };
+  const describe = (policy: string, problem: string): string =>
+    `EtcdPolicy ${policy}, patch of ${kind}: ${problem}; correct the policy.`;
+  // Only the final result counts, because one patch may remove a port and the next one add another.
+  let defect: string | undefined;
   for (const { name, patches = [] } of contributions) {
     for (const patch of patches.filter(({ target }: EtcdPolicyPatch) => target === kind)) {
       const result: PatchResult<object> = applyPolicyPatch(object, patch, protectedFields);
-      if (result.problem !== undefined) {
-        return { resource, problem: `EtcdPolicy ${name}, patch of ${kind}: ${result.problem}; correct the policy.` };
-      }
+      if (result.problem !== undefined) return { resource, problem: describe(name, result.problem) };
+      if (result.object === object) continue;
       object = result.object;
+      const found = findDefect(object);
+      defect = found && (defect ?? describe(name, found));
     }
   }
+  if (defect !== undefined) return { resource, problem: defect };
   if (kind === 'EtcdMember') {
     const result = patchHelperPods(object as EtcdMember, contributions);
     if (result.problem !== undefined) return { resource, problem: result.problem };
@@ -126,11 +177,14 @@ const withAnnotations = (object: object, annotations: object): object => {
  * running cluster needs it for repairs: a Service without the patch, or a member as a copy of another member.
  */
 const fallbackResource = (request: RunFunctionRequest, key: string, rendered: Resource): Resource | undefined => {
-  if (key === EXTERNAL_SERVICE_KEY) return fallbackExternalService(request, rendered);
-  const { kind, metadata } = asRecord(rendered.resource);
+  const { kind, metadata, spec } = asRecord(rendered.resource);
   const observed = request.observed?.resources?.[key]?.resource;
+  // Earlier patches may restrict who can connect, so all of the Service is kept. Only the selector follows, to close it.
+  if (kind === 'Service' && observed !== undefined)
+    return { ...rendered, resource: unchangedService(observed, (spec as Service['spec'])?.selector ?? {}) };
   if (observed !== undefined) return withSpec(rendered, asRecord(observed).spec);
-  if (kind === 'Service') return rendered;
+  // The patch may be what makes a load balancer internal, so the external Service is never created without it.
+  if (kind === 'Service') return key === EXTERNAL_SERVICE_KEY ? undefined : rendered;
   if (kind !== 'EtcdMember') return undefined;
   const sibling = existingSlots(request, clusterAsWritten(request)).find(
     (slot) => slot.observed !== undefined,
@@ -140,16 +194,6 @@ const fallbackResource = (request: RunFunctionRequest, key: string, rendered: Re
   const renamed = (field: string, value: unknown): unknown =>
     field === LABELS.member ? asRecord(metadata).name : value;
   return withSpec(rendered, JSON.parse(JSON.stringify(asRecord(sibling.spec), renamed)));
-};
-
-/**
- * The patch may be what makes a load balancer internal, so the Service is never applied without it. It must still be
- * able to close.
- */
-const fallbackExternalService = (request: RunFunctionRequest, rendered: Resource): Resource | undefined => {
-  const observed = observedExternalService(request);
-  const selector = (rendered.resource as Service | undefined)?.spec?.selector;
-  return observed && selector && { ...rendered, resource: unchangedService(observed, selector) };
 };
 
 const withSpec = (rendered: Resource, running: unknown): Resource => {

@@ -1,6 +1,6 @@
 /**
  * The `Status` step derives the EtcdCluster's status, conditions and readiness from the EtcdQuorum. It also withholds
- * the objects of earlier steps whose names are taken.
+ * the objects of earlier steps whose names are taken, and reports those that are refused or cannot work.
  */
 
 import { type ConditionType, PROJECTED_CONDITIONS } from '../../api/conditions.ts';
@@ -32,10 +32,14 @@ import {
 import { findCondition, isConditionTrue, storedReady } from '../composing/conditions.ts';
 import { areMembersUpToDate } from '../composing/members-up-to-date.ts';
 import type { Compose, Condition, Ready, RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
+import { refusedObjects } from '../composing/refused-objects.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { hasMembers, isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
 import { checkNames, withNameCheck } from '../composing/taken-names.ts';
+import { findObjectProblems } from './object-problems.ts';
+import { withSources } from './sources.ts';
+import { findStall } from './stall.ts';
 
 /** Excludes conditions, which Crossplane writes from a separate list in the response. */
 type ProjectedStatus = Omit<EtcdClusterStatus, 'conditions'>;
@@ -82,23 +86,45 @@ const respondWithStatus = (
   details: ProjectedStatus,
 ): RunFunctionResponse => {
   const quorum = observedQuorum(request);
-  const { observedGeneration, ...projected } = projectedStatus(request, cluster);
+  const now = request.calledAt ?? Number.NaN;
+  const problems = findObjectProblems(request, cluster);
+  const problem = problems.find(({ dueAt }) => dueAt === undefined || dueAt <= now);
+  const unapplied: Refusal | undefined =
+    problem?.reason === 'ObjectRefused'
+      ? { reason: problem.reason, message: withSources(problem.message, problem.sources) }
+      : undefined;
+  const stall = findStall(request, cluster, refusal, problem);
+  const refused = refusedObjects(request);
   const reported = [
-    acceptedCondition(refusal, ignoredRecoveryMessage(request, cluster)),
-    ...conditions(request, cluster).map((condition) => withStalled(condition, refusal)),
+    acceptedCondition(refusal ?? unapplied, ignoredRecoveryMessage(request, cluster)),
+    ...conditions(request, cluster).map((condition) =>
+      condition.type === 'Stalled' ? (stall?.condition ?? condition) : condition,
+    ),
     ...placementCondition(request),
   ];
   // After a spec change, the EtcdQuorum keeps its old Ready=True until the controller has observed the change.
   const isServingSpec = isConditionTrue(quorum, 'Ready') && !isDeleting(quorum) && isStatusCurrent(request, cluster);
   // Members may all serve the last accepted spec, but `kubectl wait` must not succeed for a spec that was rejected.
-  const isStalled = reported.some(({ type, status }) => type === 'Stalled' && status === 'True');
-  const ready = isServingSpec && !isStalled ? 'True' : 'False';
-  const isCurrent = areConditionsCurrent(request, reported, ready);
+  const ready = isServingSpec && stall === undefined ? 'True' : 'False';
+  // The controller never observes a change that the API server refuses, so the refusal is its outcome.
+  const hasOutcome = isStatusCurrent(request, cluster) || unapplied !== undefined;
+  const isCurrent = hasOutcome && areConditionsCurrent(request, reported, ready);
   const status = {
-    ...projected,
+    ...projectedStatus(request, cluster),
     ...details,
-    ...omitUndefined({ observedGeneration: isCurrent ? observedGeneration : cluster.status.observedGeneration }),
+    ...omitUndefined({
+      observedGeneration: isCurrent ? cluster.generation : cluster.status.observedGeneration,
+      stalledBy: stall?.stalledBy,
+      refusedObjects: refused.length === 0 ? undefined : refused,
+    }),
   };
+  // No event announces that a deadline has passed, or that a refused object is due for another attempt.
+  const secondsToDue = [
+    ...problems.flatMap(({ dueAt }) => dueAt ?? []),
+    ...refused.map(({ retryAt }) => Date.parse(retryAt)),
+  ]
+    .filter((time) => time > now)
+    .map((time) => Math.ceil((time - now) / 1_000));
   return respond(request, {
     // Without `ready`, Crossplane derives readiness from all composed objects and would wait forever for one that a
     // custom step adds without a ready flag.
@@ -106,7 +132,7 @@ const respondWithStatus = (
     conditions: reported,
     // Writing the conditions triggers the next call, which writes `observedGeneration`. An open circuit breaker may
     // drop that event, hence the short TTL.
-    ttlSeconds: isCurrent && isStatusCurrent(request, cluster) ? ttlSeconds(request, cluster) : UNSETTLED_SECONDS,
+    ttlSeconds: Math.min(isCurrent ? ttlSeconds(request, cluster) : UNSETTLED_SECONDS, ...secondsToDue),
   });
 };
 
@@ -118,6 +144,8 @@ const respondWithStatus = (
  */
 const desiredCluster = ({ observed, desired }: RunFunctionRequest, status: ProjectedStatus): object => {
   const before = asRecord(desired?.composite?.resource);
+  // A later step may replace the stall that this one has reported.
+  const { stalledBy: _, ...earlier } = asRecord(before.status);
   const { resourceVersion } = asRecord(asRecord(observed?.composite?.resource).metadata);
   return {
     apiVersion: API_VERSION,
@@ -126,7 +154,7 @@ const desiredCluster = ({ observed, desired }: RunFunctionRequest, status: Proje
     ...omitUndefined({
       metadata: isNonEmptyString(resourceVersion) ? { ...asRecord(before.metadata), resourceVersion } : undefined,
     }),
-    status: { ...asRecord(before.status), ...status },
+    status: { ...earlier, ...status },
   };
 };
 
@@ -210,12 +238,6 @@ const acceptedCondition = (refusal: Refusal | undefined, recovery: string | unde
       : { type: 'Accepted', status: 'False', reason: 'RecoveryRefused' satisfies Reason, message: recovery }
     : { type: 'Accepted', status: 'False', ...refusal };
 
-/** A rejected spec needs user action, so `Stalled` is True and kstatus-based tools stop waiting. */
-const withStalled = (condition: Condition, refusal: Refusal | undefined): Condition =>
-  refusal === undefined || condition.type !== 'Stalled' || condition.status === 'True'
-    ? condition
-    : { type: 'Stalled', status: 'True', ...refusal };
-
 /**
  * Returns every condition on every call, because Crossplane leaves an omitted one unchanged, and a fatal result sets it
  * to Unknown.
@@ -289,12 +311,10 @@ const isStatusCurrent = (request: RunFunctionRequest, cluster: Cluster): boolean
 
 const projectedStatus = (request: RunFunctionRequest, cluster: Cluster): ProjectedStatus => {
   const status = observedQuorum(request)?.status;
-  const observedGeneration = isStatusCurrent(request, cluster) ? cluster.generation : cluster.status.observedGeneration;
   const selector = Object.entries(memberSelector(cluster.name))
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
   return {
-    ...omitUndefined({ observedGeneration }),
     selector,
     // Crossplane 2.4 only acknowledges reconcile requests for managed resources, so this step does it instead.
     ...omitUndefined({ lastHandledReconcileAt: cluster.reconcileRequest }),

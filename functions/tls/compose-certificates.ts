@@ -17,6 +17,7 @@ import { CERT_MANAGER_REQUIRED, CERTIFICATE, certManagerRequirement, isCertManag
 import { validateCertificate } from './certificate-limits.ts';
 import { CERTIFICATES_READY, notInstalled } from './certificates-ready.ts';
 import { type CertManagerObject, followManagedCA, renderManagedCAs } from './managed-cas.ts';
+import { describeUnissued, ISSUER_REQUIRED } from './unissued.ts';
 
 export const composeCertificates: Compose = handleRenderErrors((request) => {
   checkRenderVersion(request);
@@ -47,13 +48,22 @@ export const composeCertificates: Compose = handleRenderErrors((request) => {
     conflict === undefined
       ? readyCondition(request, required)
       : { type: CERTIFICATES_READY, status: 'False', ...conflict };
+  const waiting = required.find(({ name }) => !isReady(request, name));
+  const certificate = installed === true && waiting ? observedCertificate(request, waiting.name) : undefined;
+  const unissued = certificate && describeUnissued(request, certificate);
+  const status = omitUndefined({ takenNames: conflict && takenNames, unissued: unissued?.status });
   const response = respond(request, {
     resources,
     composite: {
       ready: ready && installed === true ? 'True' : 'False',
-      ...(conflict && { resource: { status: { takenNames } } }),
+      ...(Object.keys(status).length > 0 && { resource: { status } }),
     },
-    requirements: { resources: { [CERT_MANAGER_REQUIRED]: certManagerRequirement } },
+    requirements: {
+      resources: omitUndefined({
+        [CERT_MANAGER_REQUIRED]: certManagerRequirement,
+        [ISSUER_REQUIRED]: unissued?.issuer,
+      }),
+    },
     conditions: [installed === false ? notInstalled : condition],
     ttlSeconds: secondsToNextCall(
       request,

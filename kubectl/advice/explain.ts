@@ -25,6 +25,7 @@ import { type Action, type Kubectl, type Subject, WATCH_PURPOSE } from './action
 import { describeReason, type Remedy, remedyFor } from './advice.ts';
 import { resetRootPassword, takeSnapshot } from './archive-actions.ts';
 import { USERS_PAGE } from './explain-user.ts';
+import { withPolicyRemedy } from './policy-remedy.ts';
 
 export type MemberProblem = Cause & { readonly member: string; readonly node?: string; readonly pod?: string };
 
@@ -298,7 +299,11 @@ export const buildExplanation = (
   const remedies: Remedy[] = [
     ...(operatorProblem === undefined ? [] : [remedyFor('NotReported', about, kubectl)]),
     ...restoreRemedies('Restoring'),
-    ...withSuspension(status, collectRemedies(observed, status, troubles, kubectl), kubectl),
+    ...withSuspension(
+      status,
+      withPolicyRemedy(etcdCluster, waitsFor, collectRemedies(observed, status, troubles, kubectl), kubectl),
+      kubectl,
+    ),
     // These come after the cluster's own remedy, which several of them would otherwise push out of the list.
     ...restoreRemedies('RestoreFailed'),
     ...unreadyUsers.slice(0, MAX_EXPLAINED_USERS).map((user) => userRemedy(user, kubectl)),

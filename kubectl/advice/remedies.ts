@@ -275,6 +275,20 @@ const GROUPS = [
     ],
     page: EXTERNAL,
   },
+  {
+    reasons: ['ObjectRefused'],
+    suggest: (subject, kubectl) => [
+      { purpose: "read the API server's error", command: kubectl('events --types=Warning') },
+      ...editField('it', 'if the message names a field, correct')(subject, kubectl),
+      { purpose: 'if it names a quota, check what is exhausted', command: kubectl('describe resourcequotas') },
+    ],
+    page: 'docs/runbooks/change-stuck.md#an-object-is-refused-or-does-not-work',
+  },
+  {
+    reasons: ['ScheduleInvalid'],
+    suggest: editField('the schedule or time zone'),
+    page: 'docs/runbooks/change-stuck.md#an-object-is-refused-or-does-not-work',
+  },
   { reasons: ['PolicyRefused'], suggest: combine(editField(FIELD), showPolicies), page: POLICY },
   { reasons: ['PolicyViolated', 'PolicyBroken', 'PolicyMissing'], suggest: showPolicies, page: POLICY },
   {
@@ -464,7 +478,6 @@ const GROUPS = [
       'LastSnapshotMissing',
       'LastSnapshotTaken',
       'BackupPending',
-      'ScheduleInvalid',
       'ProofRunning',
       'ProofWaiting',
       'ProofBlocked',

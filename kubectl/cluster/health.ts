@@ -116,6 +116,19 @@ const SPEC_CHANGED = {
 const findFalse = (conditions: readonly Condition[], type: ConditionType): Condition | undefined =>
   conditions.find((condition) => condition.type === type && condition.status === 'False');
 
+/** The EtcdCluster's stall if it is more than a copy: it concerns a composed object, or its message names a policy. */
+const functionStall = (
+  etcdCluster: EtcdCluster | undefined,
+  conditions: readonly Condition[],
+  reported: Condition | undefined,
+): Condition | undefined => {
+  const stalledBy = etcdCluster?.status?.stalledBy;
+  const stalled = conditions.find(({ type, status }) => type === 'Stalled' && status === 'True');
+  if (stalledBy === undefined || stalled === undefined) return undefined;
+  if (reported?.status !== 'True') return stalledBy.object === undefined ? undefined : stalled;
+  return reported.reason === stalled.reason ? { ...reported, message: stalled.message ?? '' } : undefined;
+};
+
 /**
  * Merges the conditions of both objects. The EtcdQuorum takes precedence because the EtcdCluster only copies it, and
  * lags by minutes while Crossplane's circuit breaker is open. Only the EtcdCluster has the functions' conditions,
@@ -142,6 +155,8 @@ export const mergeConditions = (etcdCluster: EtcdCluster | undefined, quorum: Et
   if (refusal !== undefined && all.get('Stalled')?.status !== 'True') {
     all.set('Stalled', { ...refusal, type: 'Stalled', status: 'True' });
   }
+  const stall = functionStall(etcdCluster, copied, all.get('Stalled'));
+  if (stall !== undefined) all.set('Stalled', stall);
   if (hasUnobservedEdit(etcdCluster) && all.get('Progressing')?.status !== 'True') all.set('Progressing', SPEC_CHANGED);
   return all as Conditions;
 };

@@ -9,7 +9,7 @@ import { buildExplanation } from '../advice/explain.ts';
 import { explanationText } from '../advice/explain-text.ts';
 import { buildCertificateReport, certificatesExitCode } from '../commands/certs/model.ts';
 import { buildClusterList, summarize } from '../commands/ui/list.ts';
-import { known, type ObservedCluster } from './observed.ts';
+import { ifKnown, known, type ObservedCluster } from './observed.ts';
 import { buildOverview } from './overview.ts';
 import { buildStatus } from './status.ts';
 import { overviewText, statusText } from './status-text.ts';
@@ -153,6 +153,46 @@ it('a misspelt issuer degrades the cluster and fails certs, although the certifi
   const observed = observe({ CertificatesValid: 'False CertificateNotIssued' }, {});
   assert.equal(buildStatus(observed).state, 'Degraded');
   assert.equal(certificatesExitCode(buildCertificateReport(observed, known([]))), 2);
+});
+
+describe('a stall that only the EtcdCluster knows the cause of', () => {
+  const stalledBy = (observed: ObservedCluster, by: NonNullable<NonNullable<EtcdCluster['status']>['stalledBy']>) => {
+    const { status = {} } = ifKnown(observed.etcdCluster) ?? {};
+    status.stalledBy = by;
+    for (const condition of status.conditions ?? []) condition.message = 'completed';
+    return explain(observed);
+  };
+  const failed: Values = { Stalled: 'True RolloutFailed' };
+  const byDefault = { field: 'spec.resources.limits.memory', policy: 'gold' };
+  const edits = ({ actions }: ReturnType<typeof explain>): string[] =>
+    actions.filter(({ command }) => command.includes(' edit ')).map(({ purpose, command }) => `${command}: ${purpose}`);
+
+  it("is not hidden by the EtcdQuorum's condition", () => {
+    const by = { reason: 'ScheduleInvalid', object: 'EtcdSnapshotSchedule/demo' };
+    const { state, waitsFor } = stalledBy(observe({ Stalled: 'True ScheduleInvalid' }, {}), by);
+    assert.deepEqual([state, waitsFor?.reason], ['NeedsAction', 'ScheduleInvalid']);
+  });
+
+  it("ends with the EtcdQuorum's stall if it only completes that", () => {
+    const explanation = stalledBy(observe(failed, {}), { reason: 'RolloutFailed', sources: [byDefault] });
+    assert.deepEqual([explanation.state, explanation.actions], ['Healthy', []]);
+  });
+
+  it('points to the policy instead of a field that the EtcdCluster does not have', () => {
+    const explanation = stalledBy(observe(failed, failed), { reason: 'RolloutFailed', sources: [byDefault] });
+    assert.equal(explanation.waitsFor?.message, 'completed');
+    const [policy, override, ...others] = edits(explanation);
+    assert.match(policy ?? '', /^kubectl edit etcdpolicy gold/);
+    assert.match(override ?? '', /adding spec.resources.limits.memory to the EtcdCluster/);
+    assert.deepEqual(others, []);
+  });
+
+  it("points to the user's own change too, and offers no override of a patch", () => {
+    const sources = [{ field: 'spec.version' }, { policy: 'gold', patchTarget: 'EtcdMember' }];
+    const [, own, ...others] = edits(stalledBy(observe(failed, failed), { reason: 'RolloutFailed', sources }));
+    assert.match(own ?? '', /^kubectl edit etcdcluster demo: .*revert/);
+    assert.deepEqual(others, []);
+  });
 });
 
 describe('no action is needed', () => {

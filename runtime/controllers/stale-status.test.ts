@@ -101,6 +101,32 @@ test('a rejected spec stays stalled', async (t) => {
   assert.deepEqual([members, Stalled], ['2/3', 'True PolicyRefused']);
 });
 
+test('a cluster stays stalled by an object that does not work', async (t) => {
+  const { show, observe, shownAfter } = await setup(t);
+  show({
+    ...statusOf(3, { ...SHOWN, Stalled: 'True ScheduleInvalid' }),
+    stalledBy: { object: 'EtcdDefragPolicy/demo' },
+  });
+  observe(statusOf(2, BROKEN));
+  const { members, Stalled } = await shownAfter(10);
+  assert.deepEqual([members, Stalled], ['2/3', 'True ScheduleInvalid']);
+});
+
+test('a cluster does not stay ready while Crossplane keeps failing to apply an object', async (t) => {
+  const { fake, show, observe, shownAfter } = await setup(t);
+  const failing = (message: string) => {
+    const status = statusOf(3, { ...SHOWN, Synced: 'False ReconcileError' });
+    show({ ...status, conditions: status.conditions.map((condition) => ({ ...condition, message })) });
+  };
+  observe(statusOf(3, WHOLE));
+  failing('cannot compose resources: cannot run Composition pipeline step "policy"');
+  assert.equal((await shownAfter(60)).Ready, 'True Available');
+  failing('cannot compose resources: cannot apply composed resource "client-service": failed calling webhook');
+  assert.equal((await shownAfter(10)).Ready, 'False ReconcileError');
+  await shownAfter(60);
+  assert.equal(fake.writes().length, 1);
+});
+
 test('nothing is copied from an EtcdQuorum without a status, or from that of an earlier cluster', async (t) => {
   const { fake, observe, shownAfter } = await setup(t);
   observe({});

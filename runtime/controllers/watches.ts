@@ -52,14 +52,14 @@ export const clusterOfUser = (user: Stored<EtcdUser>): string => clusterKey(user
 const trimEtcdCluster = (etcdCluster: Stored<EtcdCluster>): void => {
   const { name, namespace, uid, resourceVersion, deletionTimestamp, finalizers, annotations } = etcdCluster.metadata;
   const skip = annotations?.[ANNOTATIONS.skipLastSnapshot];
-  const { phase, members, leader, policy, conditions } = etcdCluster.status ?? {};
+  const { phase, members, leader, policy, stalledBy, conditions } = etcdCluster.status ?? {};
   Object.assign(etcdCluster, {
     metadata: {
       ...{ name, namespace, uid, resourceVersion, deletionTimestamp, finalizers },
       annotations: skip === undefined ? undefined : { [ANNOTATIONS.skipLastSnapshot]: skip },
     },
     spec: undefined,
-    status: { phase, members, leader, policy, conditions },
+    status: { phase, members, leader, policy, stalledBy, conditions },
   });
 };
 

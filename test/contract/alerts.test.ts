@@ -124,6 +124,14 @@ const cases: readonly Case[] = [
     harmless: { 'etcd_operator_cluster_conditions{type="Stalled",status="False",reason="Settled"}': '5x30' },
   },
   {
+    alert: 'EtcdClusterNeedsDecision',
+    problem: { 'etcd_operator_clusters_stalled_by_object{reason="ObjectRefused"}': '_x10 1x20' },
+    firesAfter: 5,
+    labels: { reason: 'ObjectRefused' },
+    summary: '1 etcd clusters are stalled and need manual intervention (ObjectRefused)',
+    harmless: { 'etcd_operator_clusters_stalled_by_object{reason="ObjectRefused"}': '_x10 1x2 stale' },
+  },
+  {
     alert: 'EtcdClusterDegraded',
     problem: { [condition('Degraded', 'NodeLost')]: '_x10 1x20' },
     firesAfter: 15,

@@ -23,6 +23,20 @@ export const registerFleetMetrics = (registry: Registry, { etcdClusters, policie
     },
   });
   new Gauge({
+    name: 'etcd_operator_clusters_stalled_by_object',
+    help: 'Number of EtcdClusters with an object that is refused or cannot work, by reason. Absent if there are none.',
+    labelNames: ['reason'] as const,
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const { status } of etcdClusters.list()) {
+        // Unlike the condition, this field stays while Crossplane tries a refused object again.
+        const { object, reason = '' } = status?.stalledBy ?? {};
+        if (object !== undefined) this.inc({ reason });
+      }
+    },
+  });
+  new Gauge({
     name: 'etcd_operator_policy_rollout_stopped',
     help: '1 for each EtcdPolicy whose rollout has stopped because clusters failed. Absent for the others.',
     labelNames: ['policy'] as const,

@@ -1,4 +1,5 @@
 /** Corrects the status of an EtcdCluster that Crossplane has stopped copying from the EtcdQuorum. */
+import { applyError } from '../../../api/apply-errors.ts';
 import { type ConditionType, PROJECTED_CONDITIONS } from '../../../api/conditions.ts';
 import type { EtcdClusterStatus } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
@@ -30,8 +31,8 @@ const correctedConditions = (
     (type) =>
       // Crossplane sets this reason at every failed attempt, and would overwrite the copy.
       find(shown, type)?.reason !== 'FatalError' &&
-      // Only the functions know whether the spec is still rejected.
-      !(type === 'Stalled' && find(shown, 'Accepted')?.status === 'False'),
+      // Only the functions know whether the spec is still rejected, or an object still does not work.
+      !(type === 'Stalled' && (find(shown, 'Accepted')?.status === 'False' || shown.stalledBy?.object !== undefined)),
   );
   const values = new Map<string, Value | undefined>(copied.map((type) => [type, find(actual, type)]));
   // Crossplane's own error says more.
@@ -40,6 +41,8 @@ const correctedConditions = (
   values.set('Synced', synced);
   // Ready also promises that the members match the spec, which only the functions can confirm.
   if (find(actual, 'Ready')?.status !== 'True') values.set('Ready', find(actual, 'Ready'));
+  // Crossplane leaves Ready as it was while it cannot apply an object.
+  else if (applyError(own) !== undefined) values.set('Ready', own);
   else if (find(shown, 'Ready')?.status !== 'True') values.set('Ready', { ...synced, status: 'Unknown' });
   return values;
 };

@@ -8,6 +8,7 @@ import { createFakeCertManager } from '../../fakes/fake-cert-manager.ts';
 import type { Obj } from '../../fakes/fake-kube-store.ts';
 import { withCluster } from '../canary.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
+import { installCertManager } from '../security/cert-manager.ts';
 import { clusterIdentity, longValidity } from '../security/tls-secrets.ts';
 import { SHARED } from '../security/users.ts';
 
@@ -15,6 +16,7 @@ export const MANAGED = { replicas: 1, tls: { managed: true }, auth: { enabled: t
 
 /** Stands in for the Certificates of `tls.managed`. Like cert-manager, it issues a Secret only if that is missing, and none without a cluster. */
 const runCertManager = (harness: Harness): void => {
+  installCertManager(harness);
   const cas = { client: createCa('client'), peer: createCa('peer') };
   const forUsers = createFakeCertManager(harness.store, NAMESPACE, cas.client);
   const issue = (name: string, purpose: string, create: () => readonly [Identity, CertificateAuthority]): void => {

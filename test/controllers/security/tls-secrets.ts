@@ -3,6 +3,7 @@ import type { CertificateAuthority, Identity } from '../../../functions/server/c
 import { type KubeObject, resources } from '../../../runtime/ports/kube.ts';
 import { clientIdentity, createCa, peerIdentity, serverIdentity, tlsSecret } from '../../e2e/own-secrets.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
+import { installCertManager } from './cert-manager.ts';
 
 export const clusterIdentity = { cluster: CLUSTER, namespace: NAMESPACE };
 export const DAY = 24 * 3_600_000;
@@ -17,6 +18,7 @@ export const operator = clientIdentity(ca, longValidity);
 
 /** A name that ends in `-tls` stands for a Secret that cert-manager has issued. */
 export const putTlsSecret = (harness: Harness, name: string, identity: Identity, by = ca.certificate): void => {
+  if (name.endsWith('-tls')) installCertManager(harness);
   const secret = tlsSecret(name, identity, by) as KubeObject & { metadata: { name: string } };
   const annotations = name.endsWith('-tls') ? { 'cert-manager.io/certificate-name': name.replace(/-tls$/, '') } : {};
   harness.store.put(resources.secrets, { ...secret, metadata: { name, namespace: NAMESPACE, annotations } } as never);
