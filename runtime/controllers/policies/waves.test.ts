@@ -15,10 +15,14 @@ const STATES = {
   ready: { Ready: 'True' },
   restarting: { Ready: 'False' },
   degraded: { Ready: 'False', Degraded: 'True' },
-  rejected: { Ready: 'True', Stalled: 'True' },
+  rejected: { Ready: 'False', Stalled: 'True' },
   late: { Ready: 'False', Progressing: 'False DeadlineExceeded' },
   suspended: { Ready: 'False', Progressing: 'False ClusterSuspended' },
-  unpatched: { Ready: 'True', Accepted: 'False PolicyBroken' },
+  'closed to external clients': { Ready: 'True', ExternalServiceReady: 'False ExternalServiceClosed' },
+  'without its external name': { Ready: 'True', ExternalServiceReady: 'False ExternalNameMissing' },
+  'behind a NetworkPolicy': { Ready: 'True', ExternalServiceReady: 'Unknown ExternalClientsNotAllowed' },
+  'without an address': { Ready: 'True', ExternalServiceReady: 'False ExternalServicePending' },
+  'with an unchecked name': { Ready: 'True', ExternalServiceReady: 'Unknown NotReported' },
   'without backups': { Ready: 'True', BackupHealthy: 'False' },
   'degraded and suspended': { Ready: 'False', Degraded: 'True', Progressing: 'False ClusterSuspended' },
   ignored: { Ready: 'True', Synced: 'False ReconcilePaused' },
@@ -116,7 +120,9 @@ for (const failure of [
   'degraded',
   'rejected',
   'late',
-  'unpatched',
+  'closed to external clients',
+  'without its external name',
+  'behind a NetworkPolicy',
   'without backups',
   'degraded and suspended',
 ] as const) {
@@ -130,6 +136,18 @@ for (const failure of [
     report('a', 'ready');
     assert.deepEqual([await waveAfter(30), stoppedBy()], ['cd', undefined]);
     assert.doesNotMatch(await metric(), /gold/);
+  });
+}
+
+for (const state of ['without an address', 'with an unchecked name'] as const) {
+  test(`a cluster ${state} keeps its place or waits for one, but has not failed`, async (t) => {
+    const { report, waveAfter, stoppedBy } = await setup(t);
+    await waveAfter(0);
+    report('a', state);
+    report('c', state, 'waiting');
+    assert.deepEqual([await waveAfter(300), stoppedBy()], ['ab', undefined]);
+    report('a', 'ready');
+    assert.equal(await waveAfter(30), 'bd');
   });
 }
 
@@ -159,6 +177,15 @@ test('a cluster waits while its health is unknown, and pausing Crossplane for it
   assert.equal(await waveAfter(0), 'cd');
   report('c', 'ignored', 'waiting');
   assert.equal(await waveAfter(0), 'de');
+});
+
+test('clusters that an object stalls are counted for the alert, also while their conditions are unknown', async () => {
+  const { registry } = createMetrics();
+  const stalls = [{ reason: 'ObjectRefused', object: 'Service/a' }, { reason: 'RolloutFailed' }];
+  const etcdClusters = { list: () => stalls.map((stalledBy) => ({ status: { stalledBy } })) };
+  registerFleetMetrics(registry, { etcdClusters, policies: { list: () => [] } });
+  const metric = await registry.getSingleMetricAsString('etcd_operator_clusters_stalled_by_object');
+  assert.deepEqual(metric.match(/\{.*/g), ['{reason="ObjectRefused"} 1']);
 });
 
 test('maxConcurrent: 0 pauses a rollout, and existing: Keep ends it', async (t) => {

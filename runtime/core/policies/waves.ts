@@ -52,7 +52,19 @@ const isReported = (cluster: WaveCluster): boolean =>
   !isIgnored(cluster) &&
   (['Synced', 'Accepted'] as const).every((type) => conditionOf(cluster, type)?.status !== 'Unknown');
 
+const hasExternalReason = (cluster: WaveCluster, ...reasons: readonly Reason[]): boolean =>
+  reasons.some((reason) => reason === conditionOf(cluster, 'ExternalServiceReady')?.reason);
+
+/** A cluster is `Ready` while only its external clients are kept out. */
+const locksClientsOut = (cluster: WaveCluster): boolean =>
+  hasExternalReason(cluster, 'ExternalServiceClosed', 'ExternalNameMissing', 'ExternalClientsNotAllowed');
+
+/** A load balancer may take minutes. If it takes too long, the cluster becomes `Stalled`. */
+const isReachable = (cluster: WaveCluster): boolean =>
+  is(cluster, 'Ready') && !hasExternalReason(cluster, 'ExternalServicePending', 'NotReported');
+
 const hasProblem = (cluster: WaveCluster): boolean =>
+  locksClientsOut(cluster) ||
   is(cluster, 'Degraded') ||
   is(cluster, 'Stalled') ||
   conditionOf(cluster, 'Progressing')?.reason === ('DeadlineExceeded' satisfies Reason) ||
@@ -72,10 +84,10 @@ const isIdle = (cluster: WaveCluster): boolean =>
 const stateOf = (cluster: WaveCluster): JoinedAs | undefined => {
   if (!isReported(cluster)) return undefined;
   if (hasProblem(cluster) || isIdle(cluster)) return 'Unhealthy';
-  return is(cluster, 'Ready') ? 'Healthy' : undefined;
+  return isReachable(cluster) ? 'Healthy' : undefined;
 };
 
-const isAtRest = (cluster: WaveCluster): boolean => is(cluster, 'Ready') || isIdle(cluster);
+const isAtRest = (cluster: WaveCluster): boolean => isReachable(cluster) || isIdle(cluster);
 
 const showsNoHarm = (cluster: WaveCluster): boolean =>
   isReported(cluster) && (cluster.joinedAs === 'Unhealthy' || (isAtRest(cluster) && !hasProblem(cluster)));
