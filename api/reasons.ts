@@ -103,7 +103,7 @@ export const REASONS = {
   StorageKept:
     'The spec requests a storage change that a running cluster cannot make, so it keeps its current storage. Follow the instructions in the message.',
   TlsRemovalRefused:
-    'The spec would disable TLS, or disable mutual TLS while changing the certificate source. Members keep their certificates. Follow the instructions in the message.',
+    'The spec would disable TLS, or disable mutual TLS while changing the certificate source. Members keep their certificates. The message names the way back, such as tls.plaintextClients.',
   NamesRefused:
     'The spec requests names from a ClusterIssuer or an external issuer that may belong to other namespaces, so the certificate is issued without them. Remove them, or use a namespaced Issuer.',
 
@@ -145,7 +145,7 @@ export const REASONS = {
   PasswordChanged:
     'A password in etcd was updated from its Secret. No action is needed, unless clients still log in with the old one.',
   AuthRequiredNotConfigured:
-    'etcd requires authentication, but the spec does not enable it. Set auth.enabled and reference the Secret with the root password.',
+    'etcd requires authentication, but the spec does not set auth.enabled. Set it to false to disable authentication, or to true. If the operator does not have the root password, reference its Secret.',
   AuthCredentialsRejected:
     'etcd rejects the root password in the Secret and every previous one that the operator has. Put the password that etcd accepts in the Secret; for restored data, that is the one in use when the snapshot was taken. Once the operator can authenticate, you can change it again.',
   KeyMismatch:
@@ -178,7 +178,7 @@ export const REASONS = {
   PasswordsInPlaintext:
     'Clients log in without TLS, as spec.auth.allowPlaintext permits, so anyone who can read the traffic learns their passwords. Add spec.tls.client.',
   PeersUnprotected:
-    'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Set spec.tls.managed, or add spec.tls.peer.',
+    'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Add spec.tls.peer, which does not affect clients.',
   ServerCertificateIsRoot:
     "The server certificate has the common name root, so etcd's JSON gateway can give requests without a login full access. Reissue it without a common name.",
   IssuerShared:

@@ -28,6 +28,7 @@ const issuer = { name: 'ca' };
 const PREREQUISITES: Readonly<Record<string, Values>> = {
   'spec.auth': { enabled: false },
   'spec.backup': { continuous: {} },
+  'spec.tls': { managed: true },
   'spec.tls.client': { serverSecretRef: { name: 'server' } },
   'spec.tls.client.certManager': { serverIssuerRef: issuer, operatorClientIssuerRef: issuer },
   'spec.tls.peer.certManager': { issuerRef: issuer },

@@ -60,11 +60,15 @@ const defaultsSchema = (clusterSpec: Schema): Schema => {
     const { default: _, ...rest } = asDefault(field);
     return rest;
   });
-  const { storage, auth, backup } = fields;
+  const { storage, auth, backup, tls } = fields;
   // Each cluster may bring its own destination.
   if (backup !== undefined) delete backup.required;
   // The owner of a cluster has to accept plaintext, and the API server must see every change of the token type.
   if (auth?.properties !== undefined) auth.properties = without(auth.properties, ['allowPlaintext', 'jwt']);
+  if (tls?.properties !== undefined) {
+    tls.properties = without(tls.properties, ['plaintextClients']);
+    delete tls['x-kubernetes-validations'];
+  }
   // The API server defaults the medium of every EtcdCluster, so a policy default would have no effect. Its
   // validation of storage changes only sees a replaceVolumes in the EtcdCluster itself.
   if (storage?.properties !== undefined) storage.properties = without(storage.properties, ['medium', 'replaceVolumes']);

@@ -48,55 +48,46 @@ spec:
                 metadata.name must start with a letter and contain only lowercase letters, digits and '-', because
                 Services are named after it; use at most 55 characters
             # Transition rules are at the root because only root rules can read the status. Until the status has a cluster
-            # ID there is no data to lose, so every field can still be corrected. A takeover with peerAutoTLS adds
-            # spec.tls.peer only for the new members, so it can be removed again while there are none. So can the parts
-            # in status.pendingTLS, which no member uses. If that status is out of date, the function keeps the TLS.
-            # The list is read with has(), because its size is unknown after orValue(), which exceeds the CEL cost budget.
+            # ID there is no data to lose, so every field can still be corrected. Afterwards, each rule must accept the
+            # revert of a change that has not taken effect, and otherwise name a way back: see docs/design/reverts.md.
+            # If the status is out of date, the function keeps what the members use.
+            #
+            # A takeover with peerAutoTLS adds spec.tls.peer only for the new members, so it can be removed again while
+            # there are none. status.pendingTLS is read with has(), because its size is unknown after orValue(), which
+            # exceeds the CEL cost budget.
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
-                !has(oldSelf.spec.tls) || has(self.spec.tls) ||
-                ((!has(oldSelf.spec.tls.client) || has(self.status.pendingTLS) && 'Client' in self.status.pendingTLS) &&
-                (!has(oldSelf.spec.tls.peer) || has(self.status.pendingTLS) && 'Peer' in self.status.pendingTLS ||
-                has(oldSelf.spec.takeover) && has(oldSelf.spec.takeover.peerAutoTLS) &&
-                (!has(self.status.voters) || self.status.voters == 0)))
-              fieldPath: .spec.tls
-              message: >-
-                spec.tls cannot be removed after bootstrap, because clients and members that require TLS could no longer
-                connect; revert the change, or restore a snapshot into a new EtcdCluster
-            - rule: >-
-                !has(self.status) || !has(self.status.clusterID) ||
-                !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.client) || has(self.spec.tls.client) ||
-                self.spec.tls.?managed.orValue(false) ||
+                !(oldSelf.spec.?tls.?client.hasValue() || oldSelf.spec.?tls.?managed.orValue(false)) ||
+                self.spec.?tls.?client.hasValue() || self.spec.?tls.?managed.orValue(false) ||
+                oldSelf.spec.tls.?plaintextClients.orValue(false) || self.spec.?tls.?plaintextClients.orValue(false) ||
                 has(self.status.pendingTLS) && 'Client' in self.status.pendingTLS
               fieldPath: .spec.tls.client
               message: >-
-                spec.tls.client cannot be removed after bootstrap, because clients that require TLS could no longer
-                connect and others would use plaintext; revert the change, or restore a snapshot into a new EtcdCluster
+                spec.tls.client cannot be removed by omission once members use it, and neither can spec.tls.managed, because
+                data would be sent in plaintext; to return clients to plaintext, set spec.tls.plaintextClients to true
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
-                !has(self.spec.tls) || !has(oldSelf.spec.tls) || !has(oldSelf.spec.tls.peer) || has(self.spec.tls.peer) ||
-                self.spec.tls.?managed.orValue(false) ||
+                !(oldSelf.spec.?tls.?peer.hasValue() || oldSelf.spec.?tls.?managed.orValue(false)) ||
+                self.spec.?tls.?peer.hasValue() || self.spec.?tls.?managed.orValue(false) ||
                 has(self.status.pendingTLS) && 'Peer' in self.status.pendingTLS ||
                 has(oldSelf.spec.takeover) && has(oldSelf.spec.takeover.peerAutoTLS) &&
                 (!has(self.status.voters) || self.status.voters == 0)
               fieldPath: .spec.tls.peer
               message: >-
-                spec.tls.peer cannot be removed after bootstrap, because members would replicate in plaintext and accept
-                any process as a peer; revert the change, or restore a snapshot into a new EtcdCluster
+                spec.tls.peer cannot be removed once members use it, because a member without it could not reach the
+                others; keep spec.tls.peer or spec.tls.managed. With spec.tls.plaintextClients, neither affects clients
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) || !oldSelf.spec.?tls.?managed.orValue(false) ||
-                (self.spec.?tls.?managed.orValue(false) ||
-                (self.spec.?tls.?client.hasValue() ||
-                has(self.status.pendingTLS) && 'Client' in self.status.pendingTLS) &&
-                (self.spec.?tls.?peer.hasValue() || has(self.status.pendingTLS) && 'Peer' in self.status.pendingTLS)) &&
-                (has(oldSelf.spec.tls.client) || !self.spec.?tls.?client.hasValue() ||
+                has(oldSelf.spec.tls.client) || oldSelf.spec.tls.?plaintextClients.orValue(false) ||
+                !self.spec.?tls.?client.hasValue() ||
                 has(self.status.pendingTLS) && 'Mutual' in self.status.pendingTLS ||
                 has(self.spec.tls.client.operatorClientSecretRef) ||
-                self.spec.tls.client.?certManager.?operatorClientIssuerRef.hasValue())
-              fieldPath: .spec.tls
+                self.spec.tls.client.?certManager.?operatorClientIssuerRef.hasValue()
+              fieldPath: .spec.tls.client
               message: >-
-                spec.tls.managed can only be replaced after bootstrap, because clients and members require mutual TLS;
-                revert the change, or set spec.tls.peer and spec.tls.client with a client certificate for the operator
+                spec.tls.client would disable the mutual TLS of spec.tls.managed, so members would accept clients without
+                a certificate; add operatorClientSecretRef or certManager.operatorClientIssuerRef, and remove it in a
+                later edit to disable mutual TLS
             # Older versions ignore the setting and would still accept TLS 1.2.
             - rule: >-
                 !self.spec.version.matches(r'^3\.5\.[0-7]$') || (self.spec.?options.?tlsMinVersion.orValue('') != 'TLS1.3' &&
@@ -125,12 +116,14 @@ spec:
                 self.spec.bootstrap.restore == oldSelf.spec.bootstrap.restore)
               fieldPath: .spec.bootstrap
               message: >-
-                spec.bootstrap.restore cannot be added or changed after bootstrap; revert the change, and
-                create an EtcdRestore or restore into a new EtcdCluster
+                spec.bootstrap.restore cannot be added or changed after bootstrap, when it has no effect; leave it out.
+                To restore data, create an EtcdRestore or a new EtcdCluster
+            # Without a size, a policy's default may apply, which only the function knows.
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 (self.spec.storage.?replaceVolumes.orValue(false) && self.spec.storage.medium == '') ||
                 !has(oldSelf.spec.storage.size) ||
+                (!has(self.spec.storage.size) && has(self.status.smallestVolumeSize) && has(self.status.policy)) ||
                 quantity(has(self.spec.storage.size) ? string(self.spec.storage.size) : '1Gi')
                 .compareTo(quantity(string(oldSelf.spec.storage.size))) >= 0 ||
                 (has(self.status.smallestVolumeSize) &&
@@ -156,15 +149,15 @@ spec:
                 spec.storage.medium is immutable after bootstrap; restore a snapshot into a new EtcdCluster with the
                 other medium
             - rule: >-
-                !has(self.status) || !has(self.status.clusterID) ||
+                !has(self.status) || !has(self.status.clusterID) || self.status.?pendingStorageClass.orValue(false) ||
                 (self.spec.storage.?replaceVolumes.orValue(false) && self.spec.storage.medium == '') ||
                 has(self.spec.storage.storageClassName) == has(oldSelf.spec.storage.storageClassName)
               fieldPath: .spec.storage.storageClassName
               message: >-
                 spec.storage.storageClassName cannot be added or removed after bootstrap, because a volume's class is
-                immutable; revert the change, or set spec.storage.replaceVolumes to move the members to new volumes
+                immutable; set spec.storage.replaceVolumes to move the members to new volumes
             - rule: >-
-                !has(self.status) || !has(self.status.clusterID) ||
+                !has(self.status) || !has(self.status.clusterID) || self.status.?pendingStorageClass.orValue(false) ||
                 (self.spec.storage.?replaceVolumes.orValue(false) && self.spec.storage.medium == '') ||
                 !has(self.spec.storage.storageClassName) || !has(oldSelf.spec.storage.storageClassName) ||
                 self.spec.storage.storageClassName == oldSelf.spec.storage.storageClassName
@@ -178,14 +171,8 @@ spec:
               fieldPath: .spec.auth.jwt
               message: >-
                 spec.auth.jwt cannot be added or removed while authentication is enabled, because a cluster with both
-                types of token accepts guessable ones; disable authentication first
-            - rule: >-
-                !has(self.status) || !self.status.?authEnabled.orValue(false) || has(self.spec.auth) ||
-                !oldSelf.spec.?auth.?allowPlaintext.orValue(false)
-              fieldPath: .spec.auth
-              message: >-
-                spec.auth cannot be removed while the operator needs its allowPlaintext to log in; set
-                spec.auth.enabled to false first
+                types of token accepts guessable ones; first set only spec.auth.enabled to false, and wait until the
+                cluster is Ready
           properties:
             metadata:
               type: object
@@ -203,13 +190,14 @@ spec:
                     replicas=0 with spec.storage.medium=Memory would lose all data, which exists only in the Pods; keep
                     at least one replica, or delete the EtcdCluster
                 - rule: >-
-                    !has(self.auth) || !self.auth.enabled || (has(self.tls) && has(self.tls.client)) ||
-                    self.?tls.?managed.orValue(false) ||
+                    !self.?auth.?enabled.orValue(false) || (has(self.tls) && has(self.tls.client)) ||
+                    (self.?tls.?managed.orValue(false) && !self.tls.?plaintextClients.orValue(false)) ||
                     (self.auth.?allowPlaintext.orValue(false) && !self.auth.?rootWithoutPassword.orValue(false))
                   fieldPath: .auth.enabled
                   message: >-
                     spec.auth.enabled requires spec.tls.client, because passwords would otherwise be sent in plaintext;
-                    add tls.client or tls.managed, or disable auth. With a root password, auth.allowPlaintext accepts the risk
+                    add tls.client, or tls.managed without tls.plaintextClients, or set auth.enabled to false. With a root
+                    password, auth.allowPlaintext accepts the risk
                 - rule: >-
                     !has(self.takeover) || !self.?auth.?enabled.orValue(false) ||
                     has(self.auth.rootCredentialsSecretRef) || self.auth.?rootWithoutPassword.orValue(false)
@@ -218,7 +206,8 @@ spec:
                     spec.auth.enabled requires spec.auth.rootCredentialsSecretRef during a takeover, because the old
                     members would reject a generated password; specify the Secret with their root password
                 - rule: >-
-                    !has(self.externalService) || (self.?tls.?managed.orValue(false) && !has(self.tls.client)) ||
+                    !has(self.externalService) ||
+                    (self.?tls.?managed.orValue(false) && !has(self.tls.client) && !self.tls.?plaintextClients.orValue(false)) ||
                     (self.?auth.?enabled.orValue(false) && self.?tls.?client.hasValue()) ||
                     self.?tls.?client.?operatorClientSecretRef.hasValue() ||
                     self.?tls.?client.?certManager.?operatorClientIssuerRef.hasValue()
@@ -1158,7 +1147,7 @@ spec:
                       description: >-
                         StorageClass of the volumes. If unset, the default class is used. An empty string means no
                         class, so you must provision the volumes in advance. Cannot be added, changed or removed after
-                        bootstrap, except with replaceVolumes.
+                        bootstrap, except with replaceVolumes or to revert a change (see status.pendingStorageClass).
                     replaceVolumes:
                       type: boolean
                       description: >-
@@ -2543,9 +2532,17 @@ spec:
                   type: object
                   description: >-
                     TLS for client and peer connections, configured separately. You can enable TLS and change its
-                    Secrets and issuers on a running cluster, but cannot disable it once members use it; see
-                    status.pendingTLS.
+                    Secrets and issuers on a running cluster. Once members use it (see status.pendingTLS), only
+                    plaintextClients disables client TLS, and peer TLS cannot be disabled.
+                  x-kubernetes-validations:
+                    - rule: '!has(self.client) || !has(self.plaintextClients) || !self.plaintextClients'
+                      message: spec.tls.plaintextClients and spec.tls.client are mutually exclusive; remove one of them
                   properties:
+                    plaintextClients:
+                      type: boolean
+                      description: >-
+                        Makes members serve clients without TLS, even if they have used it so far. With managed, only the
+                        peers get TLS.
                     managed:
                       type: boolean
                       description: >-
@@ -2907,9 +2904,9 @@ spec:
                   properties:
                     enabled:
                       type: boolean
-                      default: false
                       description: >-
-                        Whether clients must authenticate. Requires client TLS or allowPlaintext.
+                        Whether clients must authenticate. Requires client TLS or allowPlaintext. Authentication is off by
+                        default, but once it is on, only an explicit false disables it.
                     allowPlaintext:
                       type: boolean
                       description: >-
@@ -3447,6 +3444,11 @@ spec:
                     The parts of spec.tls that no member uses or is about to use, and that you can therefore still
                     remove: Client, Mutual (the requirement of a client certificate) or Peer.
                   items: {type: string}
+                pendingStorageClass:
+                  type: boolean
+                  description: >-
+                    Set while no member has data on a volume of spec.storage.storageClassName, so that you can return to
+                    the previous class without replaceVolumes.
                 certificatesExpireAt:
                   type: string
                   description: Earliest expiry time of the certificates in use.

@@ -1358,7 +1358,7 @@ export interface EtcdClusterStorage {
    */
   medium?: EtcdClusterStorageMedium;
   /**
-   * StorageClass of the volumes. If unset, the default class is used. An empty string means no class, so you must provision the volumes in advance. Cannot be added, changed or removed after bootstrap, except with replaceVolumes.
+   * StorageClass of the volumes. If unset, the default class is used. An empty string means no class, so you must provision the volumes in advance. Cannot be added, changed or removed after bootstrap, except with replaceVolumes or to revert a change (see status.pendingStorageClass).
    */
   storageClassName?: string;
   /**
@@ -1819,9 +1819,13 @@ export interface EtcdClusterTlsPeer {
   certManager?: EtcdClusterTlsPeerCertManager;
 }
 /**
- * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it once members use it; see status.pendingTLS.
+ * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster. Once members use it (see status.pendingTLS), only plaintextClients disables client TLS, and peer TLS cannot be disabled.
  */
 export interface EtcdClusterTls {
+  /**
+   * Makes members serve clients without TLS, even if they have used it so far. With managed, only the peers get TLS.
+   */
+  plaintextClients?: boolean;
   /**
    * Enables mutual TLS for clients and peers, from two CAs that cert-manager creates and renews for this cluster. client and peer each take precedence if they are set.
    */
@@ -1925,7 +1929,7 @@ export interface EtcdClusterAuthRootCredentialsSecretRef {
  */
 export interface EtcdClusterAuth {
   /**
-   * Whether clients must authenticate. Requires client TLS or allowPlaintext.
+   * Whether clients must authenticate. Requires client TLS or allowPlaintext. Authentication is off by default, but once it is on, only an explicit false disables it.
    */
   enabled?: boolean;
   /**
@@ -2343,7 +2347,7 @@ export interface EtcdClusterSpec {
    */
   externalService?: EtcdClusterExternalService;
   /**
-   * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster, but cannot disable it once members use it; see status.pendingTLS.
+   * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster. Once members use it (see status.pendingTLS), only plaintextClients disables client TLS, and peer TLS cannot be disabled.
    */
   tls?: EtcdClusterTls;
   /**
@@ -2788,6 +2792,10 @@ export interface EtcdClusterStatus {
    * The parts of spec.tls that no member uses or is about to use, and that you can therefore still remove: Client, Mutual (the requirement of a client certificate) or Peer.
    */
   pendingTLS?: string[];
+  /**
+   * Set while no member has data on a volume of spec.storage.storageClassName, so that you can return to the previous class without replaceVolumes.
+   */
+  pendingStorageClass?: boolean;
   /**
    * Earliest expiry time of the certificates in use.
    */

@@ -1285,6 +1285,10 @@ export interface EtcdQuorumTls {
    */
   managedCAs?: boolean;
   /**
+   * Set while the members return to plaintext for clients. Until then, client names the certificates that some still use.
+   */
+  plaintextClients?: boolean;
+  /**
    * TLS between clients and members. If unset, clients connect in plaintext.
    */
   client?: EtcdQuorumTlsClient;
@@ -1340,13 +1344,13 @@ export interface EtcdQuorumAuthAllowUser {
   access?: EtcdQuorumAuthAllowUserAccess;
 }
 /**
- * etcd authentication. Disabled if unset.
+ * etcd authentication.
  */
 export interface EtcdQuorumAuth {
   /**
-   * Whether clients must authenticate.
+   * Whether clients must authenticate. If unset, the operator neither enables nor disables authentication.
    */
-  enabled: boolean;
+  enabled?: boolean;
   /**
    * Whether the operator may send the root password to members that serve without TLS.
    */
@@ -1503,7 +1507,7 @@ export interface EtcdQuorumSpec {
    */
   tls?: EtcdQuorumTls;
   /**
-   * etcd authentication. Disabled if unset.
+   * etcd authentication.
    */
   auth?: EtcdQuorumAuth;
   /**
@@ -2409,6 +2413,15 @@ export interface EtcdQuorumServedSettings {
    */
   helperTemplate?: object;
 }
+/**
+ * The class that all volumes with data were requested with, set only while the EtcdMembers request another.
+ */
+export interface EtcdQuorumVolumeClass {
+  /**
+   * Name of the StorageClass. Unset for the default class.
+   */
+  name?: string;
+}
 export interface EtcdQuorumTrialMember {
   /**
    * Name of the EtcdMember.
@@ -2851,6 +2864,10 @@ export interface EtcdQuorumStatus {
    * The current revision, with which all members last served. While the spec differs, only a canary starts with the spec's settings, and any other new Pod gets these. Only the operator may write them.
    */
   servedSettings?: EtcdQuorumServedSettings;
+  /**
+   * The class that all volumes with data were requested with, set only while the EtcdMembers request another.
+   */
+  volumeClass?: EtcdQuorumVolumeClass;
   /**
    * The parts of spec.tls that have not taken effect, because no member uses them or is about to. Mutual is the requirement of a client certificate.
    */

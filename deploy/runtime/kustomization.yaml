@@ -10,5 +10,6 @@ resources:
   - claim-policy.yaml
   - deletion-policy.yaml
   - size-policy.yaml
+  - change-policy.yaml
   - deployment.yaml
   - ../../runtime/crds

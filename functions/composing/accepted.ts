@@ -3,10 +3,12 @@
 import type { EtcdClusterTls } from '../../api/generated/etcdcluster.gen.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { minorOf, needsDowngrade, validateVersionChange } from '../../api/upgrade-path.ts';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord, type Cluster, getPolicyResult } from './cluster.ts';
 import { hasBootstrapped, hasFinishedBootstrap, isNonEmptyString, observedQuorum } from './cluster-state.ts';
 import { acceptExternalService } from './external-access.ts';
 import { withGrownStorage } from './grown-storage.ts';
+import { acceptPlaintextClients } from './plaintext-clients.ts';
 import { preserveStorage } from './preserve-storage.ts';
 import { findCertificate, preserveTls } from './preserve-tls.ts';
 import type { RunFunctionRequest } from './protocol.ts';
@@ -59,18 +61,17 @@ const acceptChange = (request: RunFunctionRequest, cluster: Cluster): AcceptedSp
   // bootstrapped.
   const bootstrapped = hasBootstrapped(request, cluster);
   const kept = bootstrapped === 'no' ? undefined : preserveTls(request, cluster);
-  const withTls =
-    kept !== undefined
-      ? { ...cluster, spec: { ...cluster.spec, tls: kept.tls } }
-      : bootstrapped !== 'no' && mustPostponePeerTls(request, cluster)
-        ? { ...cluster, spec: { ...cluster.spec, tls: withoutPeer(cluster.spec.tls) } }
-        : cluster;
+  const postponesPeer = bootstrapped !== 'no' && mustPostponePeerTls(request, cluster);
+  const preserved = kept?.tls ?? cluster.spec.tls;
+  const { tls, refusal } = acceptPlaintextClients(request, cluster, postponesPeer ? withoutPeer(preserved) : preserved);
+  const withTls = { ...cluster, spec: { ...cluster.spec, ...omitUndefined({ tls }) } };
   const version = hasFinishedBootstrap(observedQuorum(request), cluster)
     ? acceptVersion(request, withTls)
     : { etcdCluster: withTls, memberVersion: cluster.version, refusal: undefined };
-  return version.refusal !== undefined || kept === undefined || bootstrapped === 'unknown'
+  const message = kept?.refusal ?? refusal;
+  return version.refusal !== undefined || message === undefined || bootstrapped === 'unknown'
     ? version
-    : { ...version, refusal: { reason: 'TlsRemovalRefused', message: kept.refusal } };
+    : { ...version, refusal: { reason: 'TlsRemovalRefused', message } };
 };
 
 const withoutPeer = ({ peer: _, ...tls }: EtcdClusterTls = {}): EtcdClusterTls => tls;

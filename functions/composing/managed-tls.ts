@@ -7,5 +7,6 @@ export const withManagedTls = (cluster: string, spec: EtcdClusterSpec): EtcdClus
   const clients = { name: managedCAName(cluster, 'client'), kind: 'Issuer' };
   const peers = { name: managedCAName(cluster, 'peer'), kind: 'Issuer' };
   const client = { certManager: { serverIssuerRef: clients, operatorClientIssuerRef: clients } };
-  return { ...spec, tls: { client, peer: { certManager: { issuerRef: peers } }, ...spec.tls } };
+  const peer = { certManager: { issuerRef: peers } };
+  return { ...spec, tls: { ...(spec.tls.plaintextClients !== true && { client }), peer, ...spec.tls } };
 };

@@ -144,6 +144,15 @@ describe('cluster storage', () => {
     assert.equal(acceptedCondition({ ...slow, size: '1Gi' }, { observed })?.reason, 'StorageKept');
   });
 
+  test('returns to the class of the volumes, but goes to no third one without replaceVolumes', () => {
+    const misspelt = rendered({ ...slow, storageClassName: 'fats', replaceVolumes: true });
+    const observed = withQuorumStatus(misspelt, { ...BOOTSTRAPPED, volumeClass: { name: 'slow' } });
+    assert.equal(acceptedCondition(slow, { observed })?.status, 'True');
+    const third = { ...slow, storageClassName: 'fast' };
+    assert.equal(storageOf(rendered(third, { observed })).class, 'slow');
+    assert.match(acceptedCondition(third, { observed })?.message ?? '', /set spec\.storage\.replaceVolumes/);
+  });
+
   test('grows with the spec', () => {
     const observed = withQuorumStatus(rendered(slow), BOOTSTRAPPED);
     assert.equal(storageOf(rendered({ ...slow, size: '9Gi' }, { observed })).size, '9Gi');

@@ -24,8 +24,11 @@ export const preserveStorage = (request: RunFunctionRequest, cluster: Cluster): 
   const existing = { ...recordedMedium(request, cluster), ...recordedVolume(request, cluster) };
   // A size meant for another medium does not carry over: 100Gi fits on a volume but not in memory.
   const isOtherMedium = 'medium' in existing && !isCompatible('medium', desired, existing);
-  // An expansion that a volume has not completed can be reverted. Volumes that have grown keep their size.
-  const lowest = { ...existing, size: observedQuorum(request)?.status?.smallestVolumeSize ?? existing.size };
+  // A change that has not reached the volumes can be reverted. Volumes that have grown keep their size.
+  const { volumeClass } = observedQuorum(request)?.status ?? {};
+  const hasRequestedClass = volumeClass === undefined || isCompatible('storageClassName', desired, existing);
+  const inUse = hasRequestedClass ? existing : { ...existing, storageClassName: volumeClass.name };
+  const lowest = { ...inUse, size: smallestSizeInUse(request) ?? existing.size };
   const changed = (['medium', 'storageClassName', 'size'] as const).filter(
     (field) =>
       field in existing &&
@@ -36,7 +39,7 @@ export const preserveStorage = (request: RunFunctionRequest, cluster: Cluster): 
   const excess = mayReplace && changed.includes('size') ? quotaExcess(request, cluster) : undefined;
   if (mayReplace && excess === undefined) return undefined;
   const { medium, storageClassName, size, ...rest } = desired;
-  const kept = Object.fromEntries(changed.map((field) => [field, existing[field]]));
+  const kept = Object.fromEntries(changed.map((field) => [field, inUse[field]]));
   const written = clusterAsWritten(request).spec.storage ?? {};
   // Only report fields that the user set, since the user cannot revert a value that comes from a policy.
   const refused = changed.filter((field) => written[field] !== undefined && written[field] === desired[field]);
@@ -71,8 +74,15 @@ const rejectionMessage = (fields: readonly string[], desired: Storage, existing:
       `shrink. The members keep running. Set spec.storage.size to ${existing.size} or more`
     );
   }
+  const names = fields.map((field) => `spec.storage.${field}`).join(' and ');
+  if (!fields.includes('medium')) {
+    return (
+      `${names} changed, but Kubernetes cannot apply that to the members' volumes. Restore the previous setting, or set ` +
+      'spec.storage.replaceVolumes to move the members to new volumes'
+    );
+  }
   return (
-    `${fields.map((field) => `spec.storage.${field}`).join(' and ')} changed just after the cluster was bootstrapped, so it ` +
+    `${names} changed just after the cluster was bootstrapped, so it ` +
     'keeps its existing storage. Delete and reapply the EtcdCluster if it has no data yet, or else restore a snapshot ' +
     'into a new EtcdCluster'
   );
@@ -113,10 +123,21 @@ const recordedVolume = (request: RunFunctionRequest, cluster: Cluster): Storage 
     if (isNonEmptyString(size)) {
       return { storageClassName: typeof storageClassName === 'string' ? storageClassName : undefined, size };
     }
-    const { volumes } = asRecord(asRecord(asRecord(spec).template).spec);
-    const tmpfs = Array.isArray(volumes) ? volumes.find((volume) => asRecord(volume).name === DATA_VOLUME) : undefined;
-    const { sizeLimit } = asRecord(asRecord(tmpfs).emptyDir);
-    if (isNonEmptyString(sizeLimit)) return { size: sizeLimit };
+    const sizeLimit = tmpfsSize(asRecord(asRecord(spec).template).spec);
+    if (sizeLimit !== undefined) return { size: sizeLimit };
   }
   return {};
+};
+
+export const tmpfsSize = (podSpec: unknown): string | undefined => {
+  const { volumes } = asRecord(podSpec);
+  const tmpfs = Array.isArray(volumes) ? volumes.find((volume) => asRecord(volume).name === DATA_VOLUME) : undefined;
+  const { sizeLimit } = asRecord(asRecord(tmpfs).emptyDir);
+  return isNonEmptyString(sizeLimit) ? sizeLimit : undefined;
+};
+
+/** The size of the smallest volume of an incomplete expansion, or of the tmpfs with which all members last served. */
+export const smallestSizeInUse = (request: RunFunctionRequest): string | undefined => {
+  const { smallestVolumeSize, servedSettings } = observedQuorum(request)?.status ?? {};
+  return smallestVolumeSize ?? tmpfsSize(servedSettings?.pod);
 };

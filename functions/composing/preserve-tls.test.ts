@@ -193,6 +193,47 @@ describe('TLS in a running cluster', () => {
   }
 });
 
+describe('plaintextClients', () => {
+  const specOf = (objects: Observed, key: string) => asRecord(asRecord(objects[key]).spec);
+  const withStatus = (objects: Observed, status: object): Observed => ({
+    ...objects,
+    quorum: { ...objects.quorum, status: { phase: 'Running', clusterID: ID, ...status } },
+  });
+  const plaintext = { tls: { managed: true, plaintextClients: true } };
+  const managed = rendered({ tls: { managed: true } }, {});
+
+  test('keeps the certificates until no member uses them, and then those of the peers', () => {
+    const begun = rendered(plaintext, { observed: running(managed), clusterID: ID });
+    assert.deepEqual(Object.keys(asRecord(specOf(begun, 'member-0').tls)), ['peer']);
+    assert.deepEqual(begun.certificates, managed.certificates);
+    assert.deepEqual(rendered(plaintext, { observed: running(begun), clusterID: ID }), begun);
+    const ended = rendered(plaintext, { observed: withStatus(begun, { pendingTLS: ['Client'] }), clusterID: ID });
+    assert.deepEqual(Object.keys(asRecord(specOf(ended, 'quorum').tls)), ['peer', 'managedCAs']);
+    assert.deepEqual(ended.certificates, rendered(plaintext, {}).certificates);
+  });
+
+  for (const [what, status, effective, message] of [
+    ['a policy sets client TLS', {}, { tls: { ...plaintext.tls, client: CLIENT.issued } }, /an EtcdPolicy sets/],
+    ['old members remain', { takingOver: { oldMembers: [{ id: 'a1' }] } }, plaintext, /complete the takeover/],
+  ] as const) {
+    test(`is rejected while ${what}`, () => {
+      const options = { observed: withStatus(managed, status), effective, clusterID: ID };
+      assert.ok('client' in asRecord(specOf(rendered(plaintext, options), 'member-0').tls));
+      assert.match(acceptedCondition(plaintext, options)?.message ?? '', message);
+    });
+  }
+
+  test('goes on once it has begun, because members without TLS may exist', () => {
+    const auth = { enabled: true, allowPlaintext: true };
+    const before = rendered({ tls: { managed: true }, auth }, {});
+    const begun = rendered({ ...plaintext, auth }, { observed: running(before), clusterID: ID });
+    const disabling = { ...plaintext, auth: { enabled: false } };
+    const next = (objects: Observed): Observed =>
+      rendered(disabling, { observed: withStatus(objects, { authEnabled: true }), clusterID: ID });
+    assert.deepEqual(next(next(begun))['member-0'], begun['member-0']);
+  });
+});
+
 describe('TLS that has not taken effect', () => {
   const withPending = (objects: Observed, pendingTLS: readonly string[] | undefined, more = {}): Observed => {
     const { quorum, ...others } = running(objects);
@@ -236,7 +277,10 @@ describe('TLS that has not taken effect', () => {
     assert.match(acceptedCondition({}, { observed, clusterID: ID })?.message ?? '', /^spec\.tls\.client cannot/);
     assert.equal(acceptedCondition({ tls: own }, { observed, clusterID: ID })?.reason, 'TlsRemovalRefused');
     const onlyMutual = { observed: withPending(composed, ['Mutual']), clusterID: ID };
-    assert.match(acceptedCondition({}, onlyMutual)?.message ?? '', /^spec\.tls\.client and spec\.tls\.peer cannot/);
+    assert.match(
+      acceptedCondition({}, onlyMutual)?.message ?? '',
+      /^spec\.tls\.client cannot.* spec\.tls\.peer cannot/,
+    );
   });
 
   test("is in the EtcdCluster's status only while its own EtcdQuorum reports it", () => {

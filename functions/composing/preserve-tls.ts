@@ -19,7 +19,7 @@ import type { RunFunctionRequest } from './protocol.ts';
 import { activeMembers } from './slots.ts';
 import { resolveTls } from './transport-security.ts';
 
-export type PreservedTls = { readonly tls: EtcdClusterTls; readonly refusal: string };
+export type PreservedTls = { readonly tls: EtcdClusterTls; readonly refusal: string | undefined };
 
 /**
  * Undefined if the spec has all the TLS that the cluster uses. Otherwise throws {@link RenderError} if the EtcdQuorum
@@ -52,20 +52,25 @@ export const preserveTls = (request: RunFunctionRequest, cluster: Cluster): Pres
     ...(existing.managedCAs === true && { managed: true }),
   };
   if (dropsMutual) return { tls, refusal: MUTUAL_TLS_DROPPED };
-  const removed = [client === undefined ? [] : ['spec.tls.client'], peer === undefined ? [] : ['spec.tls.peer']].flat();
-  return {
-    tls,
-    refusal:
-      `${removed.join(' and ')} cannot be removed from a running cluster: clients that require TLS could no longer connect, and ` +
-      'data would be sent in plaintext. Members keep their certificates. Add the field back to the EtcdCluster or to ' +
-      'the policy that provided it, or restore a snapshot into a new EtcdCluster',
-  };
+  const refusals = [
+    ...(client === undefined || desired.plaintextClients === true ? [] : [CLIENT_TLS_DROPPED]),
+    ...(peer === undefined ? [] : [PEER_TLS_DROPPED]),
+  ];
+  return { tls, refusal: refusals.length === 0 ? undefined : refusals.join('. ') };
 };
+
+const CLIENT_TLS_DROPPED =
+  'spec.tls.client cannot be removed by omission once members use it, because data would be sent in plaintext. Add it ' +
+  'back to the EtcdCluster or to the policy that provided it, or set spec.tls.plaintextClients to return clients to plaintext';
+
+const PEER_TLS_DROPPED =
+  'spec.tls.peer cannot be removed once members use it, because a member without it could not reach the others. Add it ' +
+  'back to the EtcdCluster or to the policy that provided it. It does not affect clients';
 
 const MUTUAL_TLS_DROPPED =
   'spec.tls.client would disable mutual TLS and admit clients without a certificate, so members keep their current ' +
   'certificates. Set certManager.operatorClientIssuerRef for cert-manager, or operatorClientSecretRef with serverSecretRef. To ' +
-  'disable mutual TLS, revert to the previous source, remove only the field that enabled it, and then change the source';
+  'disable mutual TLS, return to the previous source, remove only the field that enabled it, and then change the source';
 
 /** Removing only the mutual TLS field is deliberate, but omitting it while changing the source is likely a mistake. */
 const losesMutualTls = (existing: Partial<EtcdQuorumTlsClient>, desired: EtcdQuorumTlsClient | undefined): boolean =>

@@ -18,7 +18,13 @@ export const resolveTls = (cluster: Cluster): EtcdQuorumTls | undefined => {
   const client = clientTls(cluster);
   const peer = peerTls(cluster);
   if (client === undefined && peer === undefined) return undefined;
-  return omitUndefined({ client, peer, managedCAs: cluster.spec.tls?.managed || undefined });
+  const { managed, plaintextClients } = cluster.spec.tls ?? {};
+  return omitUndefined({
+    client,
+    peer,
+    managedCAs: managed || undefined,
+    plaintextClients: (client !== undefined && plaintextClients) || undefined,
+  });
 };
 
 /** The controller creates these Certificates itself, because the function does not see the EtcdUsers. */
@@ -100,13 +106,13 @@ const generatedPassword = ({ name, spec }: Cluster): Partial<EtcdQuorumAuth> => 
   };
 };
 
-/** Undefined if the spec has no `auth`. */
+/** Undefined if the spec neither sets `auth.enabled` nor names a root password. */
 export const resolveAuth = (cluster: Cluster): EtcdQuorumAuth | undefined => {
   const { enabled, rootCredentialsSecretRef, allowUsers, allowPlaintext, jwt, resetRootPasswordOnRestore } =
     cluster.spec.auth ?? {};
   if (enabled === undefined && rootCredentialsSecretRef === undefined) return undefined;
   return {
-    enabled: enabled === true,
+    ...omitUndefined({ enabled }),
     ...(allowUsers === undefined ? {} : { allowUsers }),
     ...(allowPlaintext === true ? { allowPlaintext } : {}),
     ...(jwt === undefined ? {} : { jwt: true }),

@@ -23,6 +23,7 @@ import { isConditionTrue } from '../composing/conditions.ts';
 import { authUntilClosed } from '../composing/external-access.ts';
 import { growthCeiling } from '../composing/grown-storage.ts';
 import { areMembersUpToDate } from '../composing/members-up-to-date.ts';
+import { withMemberTls } from '../composing/plaintext-clients.ts';
 import type { Compose, Ready, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import {
@@ -40,6 +41,7 @@ import { checkRenderVersion, stepInput } from '../composing/step-input.ts';
 import { resolveAuth, resolveTls } from '../composing/transport-security.ts';
 import { composeDefragmentation } from './defragmentation.ts';
 import { isMemory, memberTemplate, volumeClaimTemplate } from './member-pod.ts';
+import { reportPendingChanges } from './pending-changes.ts';
 import {
   chooseRendering,
   effectiveRendering,
@@ -50,8 +52,9 @@ import {
 
 export const composeMembers: Compose = handleRenderErrors((request) => {
   checkRenderVersion(request);
-  const { etcdCluster: cluster, memberVersion } = acceptSpec(request, parseCluster(request));
-  const rendered = { ...withRecordedMedium(request, cluster), version: memberVersion };
+  const accepted = acceptSpec(request, parseCluster(request));
+  const { etcdCluster: cluster, memberVersion } = accepted;
+  const rendered = { ...withRecordedMedium(request, withMemberTls(cluster)), version: memberVersion };
   const { imageRepository } = stepInput(request);
   const renderSpec = (ordinal: number, rendering: Rendering): EtcdMemberSpec =>
     memberSpec(rendered, ordinal, typeof imageRepository === 'string' ? imageRepository : undefined, rendering);
@@ -91,6 +94,7 @@ export const composeMembers: Compose = handleRenderErrors((request) => {
   const defrag = composeDefragmentation(request, cluster);
   return respond(request, {
     ...defrag,
+    ...reportPendingChanges(request, accepted),
     resources: { ...resources, ...defrag.resources },
     requirements: { resources: { [MEMBERS_REQUIRED]: membersRequirement(cluster) } },
     ttlSeconds: ttlSeconds(request, cluster),
@@ -152,6 +156,7 @@ const needsPlaintextLogin = (request: RunFunctionRequest): boolean => {
   const quorum = observedQuorum(request);
   const isOverTls =
     quorum?.spec.tls?.client !== undefined &&
+    quorum.spec.tls.plaintextClients !== true &&
     isConditionTrue(quorum, 'SecurityEnforced') &&
     hasObservedGeneration(quorum);
   return quorum?.spec.auth?.allowPlaintext === true && quorum.status?.authEnabled === true && !isOverTls;
@@ -159,9 +164,9 @@ const needsPlaintextLogin = (request: RunFunctionRequest): boolean => {
 
 const tlsAndAuth = (request: RunFunctionRequest, cluster: Cluster): Pick<EtcdQuorumSpec, 'tls' | 'auth'> => {
   const tls = resolveTls(cluster);
-  const auth = authUntilClosed(request, cluster) ?? resolveAuth(cluster);
   const { maxUsersPerNamespace } = getPolicyResult(request);
   const allowPlaintext = needsPlaintextLogin(request) || undefined;
+  const auth = authUntilClosed(request, cluster) ?? resolveAuth(cluster) ?? (allowPlaintext && {});
   return omitUndefined({ tls, auth: auth && { ...auth, ...omitUndefined({ maxUsersPerNamespace, allowPlaintext }) } });
 };
 

@@ -423,8 +423,11 @@ describe('the Exposed condition', () => {
   test('is True with auth but no peer TLS, and explains the fix', () => {
     assert.match(
       exposedCondition({ tls: OWN, auth }),
-      /^True PeersUnprotected .*port 2380.*spec\.tls\.managed, or add spec\.tls\.peer$/,
+      /^True PeersUnprotected .*port 2380.*Add spec\.tls\.peer, or set spec\.tls\.managed$/,
     );
+    // Alone, that field would lock out the clients.
+    const plaintext = { auth: { ...auth, allowPlaintext: true } };
+    assert.match(exposedCondition(plaintext), /spec\.tls\.managed together with spec\.tls\.plaintextClients$/);
     assert.equal(exposedCondition({ tls: OWN }), 'False NothingExposed');
   });
 
@@ -492,7 +495,7 @@ describe('the Exposed condition', () => {
     const client = { certManager: { serverIssuerRef: shared, operatorClientIssuerRef: shared } };
     assert.match(
       exposedCondition({ tls: { client }, auth }),
-      /^True PeersUnprotected .*spec\.tls\.peer\. Members accept every client/,
+      /^True PeersUnprotected .*spec\.tls\.managed\. Members accept every client/,
     );
   });
 });

@@ -40,7 +40,7 @@ const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
             reason: 'PeersUnprotected',
             message:
               'Clients must authenticate, but any process that can reach port 2380 of a member can act as a peer, write data and ' +
-              'disable authentication. Set spec.tls.managed, or add spec.tls.peer',
+              `disable authentication. Add spec.tls.peer, or set spec.tls.managed${client === undefined ? ' together with spec.tls.plaintextClients' : ''}`,
           } as const,
         ]
       : []),

@@ -49,6 +49,7 @@ export type User = {
   readonly kubectl?: (args: string) => string | undefined;
   /** Returns kubectl's stdout and stderr for the given arguments and stdin. Without it, the command reads the real file. */
   readonly withInput?: (args: string, input: string) => Awaited<ReturnType<Connection['ask']>>;
+  readonly metrics?: Connection['metrics'];
   /** The content of the input file or stdin. */
   readonly file?: string;
   /** The output stream of a command executed in a Pod. */
@@ -72,6 +73,7 @@ export const runAs = async (
     whileWaiting = [],
     kubectl,
     withInput,
+    metrics = () => assert.fail('no metrics are needed'),
     file,
     saved,
     sent,
@@ -118,7 +120,7 @@ export const runAs = async (
       namespace: NAMESPACE,
       deadlineMs: undefined,
       kubectl: (words) => `kubectl ${words}`,
-      metrics: () => assert.fail('no metrics are needed'),
+      metrics,
       run: () => assert.fail('kubectl is not needed'),
       stream: () => sent?.() ?? assert.fail('no stream is expected'),
       read: async (args) => kubectl?.(args.join(' ')),

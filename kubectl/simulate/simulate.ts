@@ -4,6 +4,7 @@
  */
 
 import type { Service } from 'kubernetes-types/core/v1.js';
+import { ETCD_DEFAULT_QUOTA } from '../../api/default-quota.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
@@ -36,6 +37,7 @@ import {
   simulatedAuth,
   withAllServing,
 } from './cluster-copy.ts';
+import { describeConsequences, type Settings } from './consequences.ts';
 import { causeOf, describeStep, diffObjects, finalizeSteps, isMember, type Objects, otherObjects } from './describe.ts';
 
 /** The API server gives a Service its address, and the functions render some objects only once they know it. */
@@ -107,7 +109,8 @@ const MAX_ITERATIONS = 300;
 /** What the operator submits in a dry run before it stops each member, in the order of the steps. */
 type Preflights = { readonly successors: readonly Successors[] };
 
-type SimulationRun = Pick<Simulated, 'waitsFor' | 'steps' | 'stops'> & Preflights;
+/** `objects` are those that the functions rendered last. */
+type SimulationRun = Pick<Simulated, 'waitsFor' | 'steps' | 'stops'> & Preflights & { readonly objects: Objects };
 
 /** Alternates between the functions and the planner until neither changes anything. */
 const runUntilStable = (
@@ -143,12 +146,12 @@ const runUntilStable = (
       // Run once more, because the functions may react to the status that was just written.
       const now = JSON.stringify([cause?.reason, objects]);
       if (now === before)
-        return { waitsFor, successors, steps: finalizeSteps(steps), ...omitUndefined({ stops: cause }) };
+        return { waitsFor, successors, objects, steps: finalizeSteps(steps), ...omitUndefined({ stops: cause }) };
       before = now;
     }
   }
   const message = 'the operator would never finish this change';
-  return { waitsFor, successors, steps: finalizeSteps(steps), stops: { reason: 'InvariantBroken', message } };
+  return { waitsFor, successors, objects, steps: finalizeSteps(steps), stops: { reason: 'InvariantBroken', message } };
 };
 
 /** The plugin renders the current spec differently than the operator did, so a simulation would be wrong. */
@@ -198,7 +201,7 @@ export const simulate = (
   current: ClusterInput,
   desired: ClusterInput,
   podHashes: Hashes,
-): Simulated & Preflights & { readonly remarks: readonly string[] } => {
+): Simulated & Preflights & { readonly remarks: readonly string[]; readonly lowerQuota?: number } => {
   const hashes = withMutualTls(podHashes, live.quorum);
   const { steps, policies, namespaceLabels } = installed;
   const { name, namespace } = live;
@@ -226,7 +229,7 @@ export const simulate = (
   const first = rendered(desired, composedObjects(copy, otherObjects(before.objects)));
   const [problem] = first.problems;
   const refusal = first.refusal ?? (problem === undefined ? undefined : { reason: 'Unrenderable', message: problem });
-  const run = runUntilStable(
+  const { objects: final, ...run } = runUntilStable(
     ended ?? copy,
     otherObjects(before.objects),
     (objects) => rendered(desired, objects).objects,
@@ -238,7 +241,10 @@ export const simulate = (
   const changes = (key: string) => archiveRemarks(scheduleSpec(before.objects, key), scheduleSpec(first.objects, key));
   const objects = diffObjects(before.objects, first.objects);
   const dropsOldNames = objects.some(({ change, kind }) => change === 'Deleted' && kind === 'EndpointSlice');
+  const [from, to] = [settingsOf(before.objects), settingsOf(final)];
+  const lowerQuota = from && to && quotaOf(to) < quotaOf(from) ? quotaOf(to) : undefined;
   const remarks = [
+    ...(from && to ? describeConsequences(from, to) : []),
     ...(dropsOldNames
       ? [`clients can no longer use the old Pods' DNS names, or that of Service ${current.spec.takeover?.service}`]
       : []),
@@ -246,8 +252,17 @@ export const simulate = (
     ...changes(SECOND_SCHEDULE_KEY).map((remark) => `in the second store, ${remark}`),
     ...(closes ? [stopRemark(live.quorum.status?.version)] : []),
   ];
-  return { ...omitUndefined({ refusal }), ...run, remarks, objects };
+  return { ...omitUndefined({ refusal, lowerQuota }), ...run, remarks, objects };
 };
+
+/** Undefined if nothing could be rendered. */
+const settingsOf = (objects: Objects): Settings | undefined => {
+  const quorum = (objects[QUORUM_KEY] as EtcdQuorum | undefined)?.spec;
+  const member = Object.values(objects).find(isMember)?.spec;
+  return quorum && member && { quorum, member };
+};
+
+const quotaOf = ({ member }: Settings): number => member.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA;
 
 /** A rendered schedule includes what policies add to spec.backup. */
 const scheduleSpec = (objects: Rendered['objects'], key: string): EtcdSnapshotSchedule['spec'] | undefined =>

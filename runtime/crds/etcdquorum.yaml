@@ -644,6 +644,7 @@ spec:
                   description: The cluster's certificates and their sources.
                   properties:
                     managedCAs: {type: boolean, description: Whether cert-manager issues CAs for this cluster.}
+                    plaintextClients: {type: boolean, description: 'Set while the members return to plaintext for clients. Until then, client names the certificates that some still use.'}
                     client:
                       type: object
                       required: [source, serverSecretName, mutual]
@@ -686,10 +687,9 @@ spec:
                         secretName: {type: string, maxLength: 253, description: 'Secret with tls.crt, tls.key and ca.crt.'}
                 auth:
                   type: object
-                  required: [enabled]
-                  description: etcd authentication. Disabled if unset.
+                  description: etcd authentication.
                   properties:
-                    enabled: {type: boolean, description: Whether clients must authenticate.}
+                    enabled: {type: boolean, description: 'Whether clients must authenticate. If unset, the operator neither enables nor disables authentication.'}
                     allowPlaintext: {type: boolean, description: Whether the operator may send the root password to members that serve without TLS.}
                     jwt: {type: boolean, description: Whether members issue JSON Web Tokens.}
                     allowUsers:
@@ -1190,6 +1190,13 @@ spec:
                     pod: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.template.spec of an EtcdMember.}
                     metadata: {type: object, x-kubernetes-preserve-unknown-fields: true, description: 'As spec.template.metadata of an EtcdMember, without the label that names the member.'}
                     helperTemplate: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.helperTemplate of an EtcdMember.}
+                volumeClass:
+                  type: object
+                  description: >-
+                    The class that all volumes with data were requested with, set only while the EtcdMembers request
+                    another.
+                  properties:
+                    name: {type: string, description: Name of the StorageClass. Unset for the default class.}
                 pendingTLS:
                   type: array
                   maxItems: 3

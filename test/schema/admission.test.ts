@@ -748,6 +748,41 @@ describe('an updated EtcdCluster', () => {
       assertRejected(await changeWith(status, from, to), 'spec.storage.size', 'cannot be decreased');
   });
 
+  it('is accepted with a revert of the storage class while no volume has it', async () => {
+    const status = { clusterID: 'cdf818194e3a8c32' };
+    const from = { storage: { storageClassName: 'fats', replaceVolumes: true } };
+    for (const to of [{}, { storage: { storageClassName: 'slow' } }]) {
+      assertAccepted(await changeWith({ ...status, pendingStorageClass: true }, from, to));
+      assertRejected(await changeWith(status, from, to), 'spec.storage.storageClassName', 'set spec.storage.replaceV');
+    }
+  });
+
+  it("is accepted without a size during an expansion if a policy's default may apply", async () => {
+    const status = { clusterID: 'cdf818194e3a8c32', policy: { matched: ['gold'] } };
+    const from = { storage: { size: '80Gi' } };
+    assertAccepted(await changeWith({ ...status, smallestVolumeSize: '8Gi' }, from, {}));
+    assertRejected(await changeWith(status, from, {}), 'spec.storage.size', 'cannot be decreased');
+  });
+
+  it('does not get auth.enabled: false when that line is dropped, which would disable authentication', async () => {
+    const status = { clusterID: 'cdf818194e3a8c32', authEnabled: true };
+    const from = { auth: { enabled: true, allowPlaintext: true } };
+    for (const to of [{ auth: { allowPlaintext: true } }, {}] as Spec[]) {
+      const response = await changeWith(status, from, to);
+      assertAccepted(response);
+      assert.deepEqual(response.body.spec.auth, to.auth);
+    }
+  });
+
+  it('is rejected with plaintext clients beside a setting that needs TLS', async () => {
+    const tls = { managed: true, plaintextClients: true };
+    const client = { serverSecretRef: { name: 'server' } };
+    assertRejected(await change({}, { tls: { ...tls, client } }), 'spec.tls', 'mutually exclusive');
+    assertRejected(await change({}, { tls, auth: { enabled: true } }), 'spec.auth.enabled', 'allowPlaintext');
+    assertRejected(await change({}, { ...external(), tls }), 'spec.externalService', 'requires mutual TLS');
+    assertAccepted(await change({}, { tls, auth: { enabled: true, allowPlaintext: true } }));
+  });
+
   it('is accepted when Crossplane writes its own fields into the spec', async () => {
     const created = await create({ storage: { storageClassName: 'fast' } });
     const path = `${clusters}/${created.body.metadata.name}`;

@@ -116,6 +116,7 @@ describe('the XRD', () => {
       'members',
       'observedGeneration',
       'oldMembers',
+      'pendingStorageClass',
       'pendingTLS',
       'phase',
       'policy',

@@ -251,12 +251,12 @@ export const invalidTlsSpecs: [string, Spec, string, string][] = [
     `${EXTERNAL}.loadBalancerSourceRanges[0]`,
     'has an invalid range',
   ],
-  ['auth without TLS', { auth }, 'spec.auth.enabled', 'add tls.client or tls.managed, or disable auth'],
+  ['auth without TLS', { auth }, 'spec.auth.enabled', 'add tls.client, or tls.managed'],
   [
     'auth with only peer TLS',
     { auth, tls: { peer: { secretRef: { name: 'peer' } } } },
     'spec.auth.enabled',
-    'add tls.client or tls.managed, or disable auth',
+    'add tls.client, or tls.managed',
   ],
   [
     'both a root password and rootWithoutPassword',
@@ -378,14 +378,21 @@ export const validTlsSpecs: [string, Spec][] = [
  * message.
  */
 export const invalidTlsChanges: [string, Spec, Spec, string, string][] = [
-  ['the removal of managed TLS', managed, {}, 'spec.tls', 'can only be replaced'],
-  ['managed TLS replaced for clients only', managed, { tls: { client: mutual } }, 'spec.tls', 'can only be replaced'],
+  ['the removal of managed TLS', managed, {}, 'spec.tls.client', 'set spec.tls.plaintextClients'],
+  [
+    'managed TLS replaced by plaintext',
+    managed,
+    { tls: { plaintextClients: true } },
+    'spec.tls.peer',
+    'keep spec.tls.peer or',
+  ],
+  ['managed TLS replaced for clients only', managed, { tls: { client: mutual } }, 'spec.tls.peer', 'cannot be removed'],
   [
     'managed TLS that is no longer mutual',
     managed,
     { tls: { managed: true, client: issued } },
-    'spec.tls',
-    'can only be replaced',
+    'spec.tls.client',
+    'would disable the mutual TLS',
   ],
   ['the removal of client TLS', { tls: { client: own } }, { tls: {} }, 'spec.tls.client', 'cannot be removed'],
   [
@@ -395,7 +402,7 @@ export const invalidTlsChanges: [string, Spec, Spec, string, string][] = [
     'spec.tls.peer',
     'cannot be removed',
   ],
-  ['the removal of all TLS', { tls: { client: own } }, {}, 'spec.tls', 'spec.tls cannot be removed'],
+  ['the removal of all TLS', { tls: { client: own } }, {}, 'spec.tls.client', 'set spec.tls.plaintextClients'],
   [
     'a switch to cert-manager that omits the client issuer',
     { tls: { client: mutual } },
@@ -413,6 +420,7 @@ export const invalidTlsChanges: [string, Spec, Spec, string, string][] = [
 ];
 
 const peer = { secretRef: { name: 'peer' } };
+const managedPeers = { tls: { managed: true, plaintextClients: true } };
 
 /** A description, the specs before and after a revert, and the parts that must be in `status.pendingTLS` for it. */
 export const tlsReverts: [string, Spec, Spec, string[]][] = [
@@ -442,6 +450,11 @@ export const tlsChanges: [string, Spec, Spec][] = [
     managed,
     { tls: { client: mutual, peer: { secretRef: { name: 'peer' } } } },
   ],
+  ['client TLS replaced by plaintext', { tls: { client: mutual } }, { tls: { plaintextClients: true } }],
+  ['managed TLS for the peers only', managed, managedPeers],
+  ['managed TLS for the peers replaced by a Secret', managedPeers, { tls: { peer } }],
+  ['client TLS added to managed TLS for the peers', managedPeers, { tls: { managed: true, client: own } }],
+  ['the removal of plaintextClients', { tls: { plaintextClients: true } }, {}],
   ['TLS enabled', {}, { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
   [
     'the removal of peer TLS that only a cancelled takeover needed',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import { resources } from '../../../runtime/ports/kube.ts';
+import { KubeError, resources } from '../../../runtime/ports/kube.ts';
 import { CLUSTER, createHarness, type Harness } from '../../../test/controllers/harness.ts';
 import { bootstrappedWithTls } from '../../../test/controllers/security/tls-secrets.ts';
 import { applyMergePatch } from '../../util/merge-patch.ts';
@@ -20,7 +20,7 @@ before(async () => {
 after(() => harness.close());
 
 /** Responds as kubectl does to a server-side dry run. */
-const dryRun: User['withInput'] = (args, input) => {
+const dryRun: NonNullable<User['withInput']> = (args, input) => {
   const patch = / -p (\{.*\}) --dry-run=server /.exec(args)?.[1];
   const etcdCluster =
     patch === undefined ? JSON.parse(input) : applyMergePatch(harness.etcdCluster, JSON.parse(patch) as Patch);
@@ -288,6 +288,54 @@ describe('kubectl etcd plan, on a cluster of its own', () => {
     await harness.settled();
     const on = await runPlan(`${CLUSTER} tls.client.operatorClientSecretRef.name=operator`);
     assert.match(on.output, /3 members restart, one at a time/);
+  });
+
+  it('says what clients have to change, and what a revert will not undo', async () => {
+    const oldVersion = { version: '3.5.35', storage: { size: '1Gi' } };
+    await bootstrap(oldVersion);
+    for (const [edit, expected] of [
+      ['tls.managed=true', [/must switch to https.*plaintextClients/, /present a certificate/, /peer TLS cannot/]],
+      ['tls.managed=true tls.plaintextClients=true', [/peer TLS cannot/]],
+      ['auth.enabled=true auth.allowPlaintext=true', [/must log in.*set it to false/]],
+      ['storage.size=2Gi', [/does not shrink/]],
+      ['storage.growUpTo=26Gi', [/does not shrink/]],
+      ['storage.storageClassName=fast storage.replaceVolumes=true', [/going back needs/]],
+      ['version=3.6.16', [/is then a downgrade/]],
+      ['version=3.5.36', []],
+    ] as const) {
+      const notes = (await runPlan(`${CLUSTER} ${edit}`)).output
+        .split('\n')
+        .filter((line) => /^Note.*(clients|revert|going back)/.test(line));
+      assert.equal(notes.length, expected.length, `${edit}: ${notes.join('\n')}`);
+      for (const [index, pattern] of expected.entries()) assert.match(notes[index] ?? '', pattern);
+    }
+  });
+
+  it("predicts the return of clients to plaintext, without repeating the API server's warning", async () => {
+    await bootstrappedWithTls(harness);
+    const stderr =
+      "Warning: Validation failed for ValidatingAdmissionPolicy 'etcd-operator-lasting-change' with binding 'etcd-operator-lasting-change': clients must switch to http\n";
+    const { code, output } = await runPlan(`${CLUSTER} tls.client=null tls.plaintextClients=true`, {
+      withInput: (args, input) => ({ ...dryRun(args, input), stderr }),
+    });
+    assert.equal(code, 0, output);
+    assert.match(output, /3 members restart, one at a time/);
+    assert.equal(output.match(/clients must switch to http/g)?.length, 1);
+  });
+
+  it('warns about a quota that the largest database does not fit, or says that it could not check', async () => {
+    await bootstrap({});
+    const first = harness.podOf(0).metadata.name;
+    const planQuota = async (bytes: number, metrics: NonNullable<User['metrics']>): Promise<string> =>
+      (await runPlan(`${CLUSTER} options.quotaBackendBytes=${bytes}`, { metrics })).output;
+    const sizes: User['metrics'] = async (_, pod) => `etcd_mvcc_db_total_size_in_bytes ${pod === first ? 12 << 20 : 1}`;
+    assert.match(await planQuota(10 << 20, sizes), /database takes 12.*more than the new quota of 10/);
+    assert.match(await planQuota(13 << 20, sizes), /close to the new quota/);
+    assert.doesNotMatch(await planQuota(100 << 20, sizes), /quota/);
+    const failing = (reason: 'Forbidden' | 'Unavailable') => () => Promise.reject(new KubeError(reason, reason));
+    assert.match(await planQuota(10 << 20, failing('Forbidden')), /Not shown.*fits the new quota.*pods\/proxy/);
+    assert.match(await planQuota(10 << 20, failing('Unavailable')), /Not shown.*no member reports its size/);
+    assert.doesNotMatch(await planQuota(4_000_000_000, failing('Forbidden')), /fits the new quota/);
   });
 
   it('shows that a deleted cluster comes back, or why it cannot', async () => {

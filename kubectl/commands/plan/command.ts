@@ -16,7 +16,7 @@ import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
 import { isKubeError, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { detectGitOpsTool } from '../../advice/explain.ts';
-import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
+import { type Command, type CommandArgs, type CommandContext, type Connection, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, type Reader, readCluster, tryRead } from '../../cli/read.ts';
 import { readInstalled } from '../../cli/read-installed.ts';
@@ -34,6 +34,7 @@ import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import type { ClusterInput, Successors } from '../../lazy.ts';
 import { parseEdit, validateEdit } from './dry-run.ts';
 import { withNameCheck } from './names.ts';
+import { checkLowerQuota } from './quota.ts';
 import { forecastText } from './text.ts';
 import { readVolumes, withExpansionCheck } from './volumes.ts';
 
@@ -256,6 +257,7 @@ const planEdit = async (
   desired: ClusterInput,
   installed: Installed,
   reader: Reader,
+  metrics: Connection['metrics'],
 ): Promise<PlanResult> => {
   const { simulate, RenderMismatchError, hashes } = await import('../../lazy.ts');
   const { name, namespace, now } = observed;
@@ -275,9 +277,10 @@ const planEdit = async (
     nodes: ifKnown(nodes)?.items,
   };
   try {
-    const { successors, remarks, ...simulated } = simulate(live, installed, current, desired, hashes);
+    const { successors, remarks, lowerQuota, ...simulated } = simulate(live, installed, current, desired, hashes);
     const checked = await withPreflight(simulated, successors.map(withIDsOf(live.pods?.[0]?.spec)), reader);
     const simulation = await withExpansionCheck(checked, volumes, reader);
+    const quota = await checkLowerQuota(lowerQuota, live.pods ?? [], metrics, reader.signal);
     const outcome = outcomeOf(simulation);
     const reverts =
       outcome !== 'Refused' && desired.spec.storage?.replaceVolumes !== true && lowersSize(current.spec, desired.spec);
@@ -289,10 +292,15 @@ const planEdit = async (
       ...simulation,
       remarks: [
         ...(reverts ? [REVERTS] : []),
+        ...quota.remarks,
         ...remarks,
         ...collectRemarks(simulation, etcdCluster, desired.spec, members.length),
       ],
-      notShown: [...missingIn([observed.pods, ...(needsNodes ? [nodes] : [])]), ...simulation.notShown],
+      notShown: [
+        ...missingIn([observed.pods, ...(needsNodes ? [nodes] : [])]),
+        ...simulation.notShown,
+        ...quota.notShown,
+      ],
     };
   } catch (error) {
     if (!(error instanceof RenderMismatchError)) throw error;
@@ -360,7 +368,13 @@ const buildForecast = async (ctx: CommandContext, args: CommandArgs): Promise<Cl
   const result =
     running === undefined
       ? await planNewCluster(edit, desired, installed, reader, etcdCluster !== undefined)
-      : await planEdit(running, { spec: desired, annotations: validated.annotations }, installed, reader);
+      : await planEdit(
+          running,
+          { spec: desired, annotations: validated.annotations },
+          installed,
+          reader,
+          connection.metrics,
+        );
   const remarks = [...validated.warnings, ...result.remarks];
   const forecast = { ...head, ...result, remarks, notShown: [...validated.notShown, ...notShown, ...result.notShown] };
   return withNameCheck(forecast, etcdCluster?.status?.takenNames ?? [], reader);

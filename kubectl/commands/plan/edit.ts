@@ -47,7 +47,9 @@ export const parseWarnings = (text: string): readonly string[] =>
   [...text.matchAll(/^Warning: (.+)$/gm)]
     .map(([, warning = '']) => warning)
     // This warning only concerns kubectl's own bookkeeping.
-    .filter((warning) => !warning.includes('last-applied-configuration'));
+    .filter((warning) => !warning.includes('last-applied-configuration'))
+    // The simulation says the same, and knows what EtcdPolicies add.
+    .filter((warning) => !warning.includes('etcd-operator-lasting-change'));
 
 export type DryRunError =
   /** The API server rejects the edit. */

@@ -121,11 +121,13 @@ const hasOtherTokenType = (s: Recorded): boolean =>
 
 const disableAuth = ({ quorum: { spec, status } }: Recorded, isEnabled: boolean): Step | undefined => {
   if (!isEnabled) return status.authEnabled === true ? { do: 'RecordAuth', enabled: false } : undefined;
-  if (spec.auth !== undefined) return { do: 'DisableAuth' };
+  // A line that is lost in a merge or a revert must not open the cluster to everyone.
+  if (spec.auth?.enabled === false) return { do: 'DisableAuth' };
   return {
     do: 'AskHuman',
     reason: 'AuthRequiredNotConfigured',
-    message: 'authentication is enabled in etcd, but the spec does not set auth: set auth.enabled to true or false',
+    message:
+      'authentication stays enabled, because the spec does not set auth.enabled: set it to false to let clients in without a login, or to true',
   };
 };
 

@@ -1,4 +1,5 @@
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { canonicalQuantity } from '../../../api/util/quantity.ts';
 
 /**
@@ -14,3 +15,9 @@ export const volumeRecord = ({ volumeClaimTemplate }: EtcdMemberSpec): string | 
 /** Whether a {@link volumeRecord} names the class in the spec. False for a volume without a record. */
 export const hasRecordedClass = (record: string | undefined, { volumeClaimTemplate }: EtcdMemberSpec): boolean =>
   record?.startsWith(`[${JSON.stringify(volumeClaimTemplate?.spec.storageClassName ?? null)},`) === true;
+
+/** The class in a {@link volumeRecord}, which has no name if it is the default. Undefined without a readable record. */
+export const recordedClass = (record: string | undefined): { readonly name?: string } | undefined => {
+  const match = /^\[(?:null|"([^"]*)"),/.exec(record ?? '');
+  return match === null ? undefined : omitUndefined({ name: match[1] });
+};

@@ -29,6 +29,7 @@ import { quorumConditions } from './quorum-conditions.ts';
 import { securityCondition } from './security.ts';
 import { pickDetails, pickEssentials, pickStepFields, type ReportedFields } from './status-fields.ts';
 import { buildStatusInput } from './status-input.ts';
+import { unchangedVolumeClass } from './volume-class.ts';
 
 /**
  * The lower minor version that every member's data has been prepared for. It is kept while a Pod is being recreated,
@@ -80,6 +81,7 @@ const buildStatus = (decision: Decision, quorum: ObservedQuorum): EtcdQuorumStat
     version: runningVersions(s) ?? before.version,
     downgradableTo: preparedMinor(s, quorum),
     smallestVolumeSize: smallestUnexpandedSize(s),
+    volumeClass: unchangedVolumeClass(s),
     leader: phase === 'Paused' ? undefined : leader,
     voters: listMemberNames(s, false) ?? before.voters,
     learners: listMemberNames(s, true) ?? before.learners,

@@ -40,7 +40,8 @@ export const passwordWarning = ({ quorum, observed: { auth } }: ClusterState): C
 /** A Pod's TLS settings are fixed at creation, so new settings are enforced only after a rollout. */
 const tlsGap = (s: ClusterState): Cause | undefined => {
   const { quorum, occupied } = s;
-  const { client, peer } = quorum?.spec.tls ?? {};
+  const { client: certificates, peer, plaintextClients } = quorum?.spec.tls ?? {};
+  const client = plaintextClients === true ? undefined : certificates;
   const pods = occupied.flatMap(({ pod }) => (pod?.config === undefined ? [] : [pod]));
   const lacks = (section: string) => (pod: ObservedPod) =>
     pod.config?.includes(`${section}-transport-security`) !== true;

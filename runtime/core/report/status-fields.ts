@@ -62,6 +62,7 @@ const FIELDS = {
   takingOver: DETAIL,
   trial: DETAIL,
   version: DETAIL,
+  volumeClass: DETAIL,
   voters: DETAIL,
 
   decision: INCIDENTAL,
