@@ -119,5 +119,6 @@ metadata:
 spec:
   type: LoadBalancer
   selector: {etcd-operator.cozystack.io/role: voter}
+  ports: [{name: client, port: 2379}]
 status:
   loadBalancer: {ingress: [{ip: 203.0.113.7}]}
