@@ -138,6 +138,8 @@ export const ANNOTATIONS = {
   eviction: `${GROUP}/applied-eviction`,
   /** On a Pod: when it left the client Service because it was about to be stopped. */
   divertedAt: `${GROUP}/diverted-at`,
+  /** On a Pod: when the client Service last began to select it. */
+  openedAt: `${GROUP}/opened-at`,
   /** On a Pod: ID of the container whose cluster ID, member ID and revision the controller last verified. */
   verifiedContainer: `${GROUP}/verified-container`,
   /** On a Pod that restores a snapshot: the snapshot's location and the hash of the Pod's template. */

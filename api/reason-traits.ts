@@ -100,6 +100,7 @@ const TRAITS = {
   LeaderMoved: ['informational'],
   Downgrading: [],
   RolloutQueued: [],
+  RestartDeferred: [],
   RollingOut: [],
   RolloutHeld: [],
   RolloutFailed: [],

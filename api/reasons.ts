@@ -64,6 +64,8 @@ export const REASONS = {
     'The operator transferred leadership to another member for the reason in the message. No action is needed.',
   Downgrading:
     'etcd is migrating its data for the lower version, after which members are downgraded one at a time. Wait, or revert spec.version to cancel.',
+  RestartDeferred:
+    'The operator keeps a member running, because no new Pod could start at present, even with the previous settings. The message gives the cause, such as a cordoned node or a webhook that is down. The change continues by itself once that has ended.',
   RolloutQueued:
     'The operator limits how many clusters restart members at a time, and this one waits for its turn. If that lasts, other clusters have failed during their rollouts.',
   RollingOut: 'The operator is rolling out a spec change, one member at a time. Wait for this to finish.',

@@ -91,5 +91,8 @@ spec:
       prometheus.io/scrape: "true"
       prometheus.io/port: "2381"
 
+  # How long a load balancer needs to follow a member. Defaults to 180 with an externalService of that type.
+  minReadySeconds: 0
+
   # The Progressing condition reports a change that takes longer than this.
   progressDeadlineSeconds: 600

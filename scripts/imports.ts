@@ -26,6 +26,7 @@ const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> 
   'runtime/core/': [
     'step-traits.ts',
     'report',
+    'departures.ts',
     'successors.ts',
     'plan.ts',
     'evaluate.ts',

@@ -3296,13 +3296,22 @@ spec:
                     Suspends all of the operator's actions on this cluster's members, including repairs, for manual
                     maintenance. The members keep running and the status stays up to date. To stop the members instead,
                     set replicas to 0.
+                minReadySeconds:
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 600
+                  description: >-
+                    Seconds for which the other members must have been ready in the client Service before the operator
+                    takes a member out of it, so that a load balancer can follow. That member then keeps running for as
+                    long, up to 15 seconds. Defaults to 180 if externalService is a LoadBalancer, and otherwise to 0.
                 progressDeadlineSeconds:
                   type: integer
                   format: int32
                   minimum: 1
                   description: >-
                     Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working
-                    on it. Defaults to 600.
+                    on it. Defaults to 600. The operator adds minReadySeconds for each member.
             status:
               type: object
               description: Observed state of the cluster. Crossplane adds the conditions.

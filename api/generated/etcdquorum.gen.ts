@@ -1483,6 +1483,10 @@ export interface EtcdQuorumSpec {
    */
   suspend?: boolean;
   /**
+   * Seconds for which the other members must have been in the client Service before one leaves it.
+   */
+  minReadySeconds?: number;
+  /**
    * Seconds after which an unfinished change is reported as DeadlineExceeded.
    */
   progressDeadlineSeconds?: number;

@@ -224,6 +224,7 @@ const FIELD_TYPES: { readonly [path: string]: FieldType } = {
   'backup.second.destination': 'an object',
   image: 'an object',
   'image.repository': 'a string',
+  minReadySeconds: 'an integer',
   progressDeadlineSeconds: 'an integer',
   recovery: 'an object',
   'recovery.survivor': 'a string',

@@ -113,6 +113,12 @@ const withRecordedMedium = (request: RunFunctionRequest, cluster: Cluster): Clus
     : { ...cluster, spec: { ...cluster.spec, storage: { ...cluster.spec.storage, medium } } };
 };
 
+/** An AWS Network Load Balancer takes up to three minutes to send clients to a new target. */
+const LOAD_BALANCER_READY_SECONDS = 180;
+
+const minReadySeconds = ({ spec }: Cluster): number | undefined =>
+  spec.minReadySeconds ?? (spec.externalService?.type === 'LoadBalancer' ? LOAD_BALANCER_READY_SECONDS : undefined);
+
 const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Record<string, string>): Resource => {
   const metadata = buildMetadata(cluster, clusterLabels(cluster.name));
   const additionalMetadata = additionalMetadataOf(cluster);
@@ -132,6 +138,7 @@ const quorum = (request: RunFunctionRequest, cluster: Cluster, annotations: Reco
         version: cluster.version,
         medium: isMemory(cluster) ? 'Memory' : '',
         ...omitUndefined({ progressDeadlineSeconds: cluster.spec.progressDeadlineSeconds }),
+        ...omitUndefined({ minReadySeconds: minReadySeconds(cluster) }),
         ...omitUndefined({ suspend: cluster.spec.suspend }),
         ...omitUndefined({ rebalance: cluster.spec.rebalance, replaceVolumes: cluster.spec.storage?.replaceVolumes }),
         ...omitUndefined({ growUpTo: growthCeiling(cluster), slowMembers: cluster.spec.slowMembers }),

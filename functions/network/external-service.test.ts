@@ -122,7 +122,7 @@ describe('the external Service', () => {
     ['every member requires a certificate', enforcing({ mutualTLS: false })],
     ['the protection in the spec is enforced', enforcing({ auth: true })],
     ['the report is current', { ...enforcing({ mutualTLS: true }), observedGeneration: 1 }],
-    ['the cluster is bootstrapped', { ...enforcing({ mutualTLS: true }), phase: 'Bootstrapping' }],
+    ['the cluster has an ID', { observedGeneration: 2, phase: 'Bootstrapping', externalAccess: { mutualTLS: true } }],
   ] satisfies [string, EtcdQuorumStatus][]) {
     test(`is not created before ${when}`, () => {
       const { service, state, published } = render(external(), { quorum });

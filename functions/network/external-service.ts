@@ -21,7 +21,7 @@ import { sortedJson } from '../../api/util/sorted-json.ts';
 import { acceptSpec } from '../composing/accepted.ts';
 import { buildMetadata, withoutReservedKeys } from '../composing/additional-metadata.ts';
 import { asRecord, type Cluster } from '../composing/cluster.ts';
-import { hasFinishedBootstrap, hasObservedGeneration, observedQuorum } from '../composing/cluster-state.ts';
+import { hasObservedGeneration, observedQuorum } from '../composing/cluster-state.ts';
 import { findCondition } from '../composing/conditions.ts';
 import {
   EXTERNAL_SERVICE_KEY,
@@ -68,13 +68,16 @@ export const composeExternalService = (request: RunFunctionRequest, requested: C
   };
 };
 
-/** Opening takes a current report from the controller, but a missing one does not disconnect clients. */
+/**
+ * Opening takes a current report from the controller, but a missing one does not disconnect clients. It does not take
+ * ready members, because the load balancer may be what opens their readiness gates.
+ */
 const shouldBeOpen = (request: RunFunctionRequest, cluster: Cluster): boolean => {
   const quorum = observedQuorum(request);
   const reported = isProtected(request, cluster);
   return isOpen(observedExternalService(request))
     ? reported !== false
-    : reported === true && hasObservedGeneration(quorum) && hasFinishedBootstrap(quorum, cluster);
+    : reported === true && hasObservedGeneration(quorum) && quorum?.status?.clusterID !== undefined;
 };
 
 /** Closes the Service before it is deleted, because it keeps routing for as long as its load balancer's finalizer stays. */

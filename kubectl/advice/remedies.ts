@@ -221,6 +221,11 @@ const GROUPS = [
     page: 'docs/runbooks/change-stuck.md#rollouts-are-queued',
   },
   {
+    reasons: ['RestartDeferred'],
+    suggest: (_, kubectl) => [{ purpose: 'check the nodes', command: kubectl('get nodes', null) }],
+    page: 'docs/runbooks/change-stuck.md#a-restart-is-deferred',
+  },
+  {
     reasons: ['DeadlineExceeded'],
     suggest: combine(describePod, checkOperator),
     page: 'docs/runbooks/change-stuck.md',

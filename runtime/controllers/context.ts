@@ -17,6 +17,7 @@ import { LABELS } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
 import type { HashVerdict, Observed, ObservedAuth, ObservedPod, Timeouts } from '../core/cluster/observed.ts';
+import type { Step } from '../core/cluster/steps.ts';
 import type { ObservedCertificate } from '../core/cluster/trust.ts';
 import type { Decision } from '../core/plan.ts';
 import type { Installation } from '../core/store/installation.ts';
@@ -203,12 +204,11 @@ export type HashCheck = {
   lastAgreed(): ReadonlyMap<string, number>;
 };
 
-/** Holds a rollout back while too many are in progress. Otherwise it returns the decision that `check` has approved. */
-export type RolloutLimit = (
-  decision: Decision,
-  check: () => Promise<Decision>,
-  signal: AbortSignal,
-) => Promise<Decision>;
+/** The step to execute, or the observation with which to plan again. */
+export type Verdict = { readonly step: Step; readonly observed?: Observed | undefined };
+
+/** Holds a rollout back while too many are in progress. Otherwise it returns the verdict of `check`. */
+export type RolloutLimit = (decision: Decision, check: () => Promise<Verdict>, signal: AbortSignal) => Promise<Verdict>;
 
 /** The controller's access to the outside. Tests replace it with fakes. */
 type Ports = {

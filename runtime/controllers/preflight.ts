@@ -1,21 +1,32 @@
 /**
- * Plans until a step passes the checks before its execution: the limit on rollouts, the invariants, and a dry run of the
- * Pods and volumes that replace those it stops. The dry runs change nothing, so `kubectl etcd plan` uses them too.
+ * Plans until a step passes the checks before its execution: the limit on rollouts, the pace of the network, a dry
+ * run of the Pods and volumes that replace those it stops, and the invariants. The dry runs change nothing, so
+ * `kubectl etcd plan` uses them too. See docs/design/stopping-members.md.
  */
 
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.js';
+import { LABELS, ROLE_VOTER } from '../../api/names.ts';
 import { wait } from '../core/cluster/hold.ts';
 import type { Observed } from '../core/cluster/observed.ts';
 import { RETRY_MS } from '../core/cluster/rule.ts';
-import type { Step } from '../core/cluster/steps.ts';
 import { isAction, isHold } from '../core/cluster/steps.ts';
+import { waitForTargets } from '../core/departures.ts';
 import type { Attempts } from '../core/evaluate.ts';
 import { findViolation } from '../core/invariants.ts';
 import { type Decision, plan } from '../core/plan.ts';
+import { closedNodes, type Placement } from '../core/pods/closed-nodes.ts';
 import { fitsAfterRelease, isQuotaExceeded } from '../core/pods/resource-quota.ts';
-import { placementConflict } from '../core/pods/scheduling.ts';
-import { listSuccessors } from '../core/step-traits.ts';
-import { type Refusal, type Successors, stepAfterRefusal, withRejection } from '../core/successors.ts';
+import { placementConflict, type VolumeNodes } from '../core/pods/scheduling.ts';
+import { listDeparture, listSuccessors } from '../core/step-traits.ts';
+import {
+  neighboursOf,
+  type Refusal,
+  type Successors,
+  stepAfterRefusal,
+  withoutChange,
+  withoutNext,
+  withRejection,
+} from '../core/successors.ts';
 import {
   isKubeError,
   isRejection,
@@ -25,7 +36,7 @@ import {
   type Resource,
   resources,
 } from '../ports/kube.ts';
-import type { ControllerContext } from './context.ts';
+import type { ControllerContext, Verdict } from './context.ts';
 import { clusterKey } from './context.ts';
 import { nodesOfVolume } from './observe/nodes.ts';
 
@@ -84,38 +95,73 @@ const specForScheduling = ({ metadata, spec }: Pod, admitted: readonly Pod[]): P
     tolerations: [{ operator: 'Exists' }],
   };
 
-/** Checks each Pod's scheduling constraints against the nodes to which its bound volumes are restricted. */
+/** The Pod's bound volumes that not every node can mount. */
+const restrictedVolumes = async (
+  kube: Kube,
+  namespace: string,
+  { volumes = [] }: PodSpec,
+  signal: AbortSignal,
+): Promise<readonly (VolumeNodes & { readonly name: string })[]> => {
+  const restricted = [];
+  for (const name of volumes.flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? [])) {
+    const volume = await kube.get({ resource: resources.persistentvolumeclaims, namespace, name }, { signal });
+    const bound = volume?.spec?.volumeName ?? '';
+    const found = bound === '' ? undefined : await nodesOfVolume(kube, bound, signal);
+    if (found?.known && found.value !== undefined) restricted.push({ ...found.value, name });
+  }
+  return restricted;
+};
+
+/**
+ * Checks each Pod's scheduling constraints against the nodes to which its bound volumes are restricted. With `present`,
+ * one of those nodes must also take new Pods now.
+ */
 export const checkPlacement = async (
   kube: Kube,
   { namespace, pods }: Successors,
   admitted: readonly Pod[],
   signal: AbortSignal,
+  present?: Pick<Placement, 'nodes' | 'neighbours'>,
 ): Promise<Refusal | undefined> => {
-  for (const spec of pods.map((pod) => specForScheduling(pod, admitted))) {
-    for (const name of spec.volumes?.flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []) ?? []) {
-      const volume = await kube.get({ resource: resources.persistentvolumeclaims, namespace, name }, { signal });
-      const bound = volume?.spec?.volumeName ?? '';
-      const found = bound === '' ? undefined : await nodesOfVolume(kube, bound, signal);
-      const conflict = found?.known && found.value !== undefined ? placementConflict(spec, found.value) : undefined;
-      if (conflict !== undefined) return { reason: 'Unschedulable', message: `volume ${name} ${conflict}` };
+  for (const pod of pods) {
+    const spec = specForScheduling(pod, admitted);
+    const volumes = await restrictedVolumes(kube, namespace, spec, signal);
+    for (const volume of volumes) {
+      const conflict = placementConflict(spec, volume);
+      if (conflict !== undefined) return { reason: 'Unschedulable', message: `volume ${volume.name} ${conflict}` };
     }
+    const labels = { ...pod.metadata?.labels, [LABELS.role]: ROLE_VOTER };
+    const closed = present && closedNodes({ ...present, pod: spec, labels, volumes });
+    if (closed !== undefined) return { reason: 'Unschedulable', message: closed, isTransient: true };
   }
   return undefined;
 };
 
-/** The step to execute, or the observation with which to plan again. */
-type Verdict = { readonly step: Step; readonly observed?: Observed | undefined };
-
-const checkSuccessors = async (
-  { kube, installation }: ControllerContext,
-  { clusterState, step }: Decision,
+/** Why the successors could not start, and whether a change is to blame for that. */
+const findRefusal = async (
+  { kube, caches }: ControllerContext,
+  { clusterState: s, step }: Decision,
+  successors: Successors,
   signal: AbortSignal,
-): Promise<Verdict> => {
-  const successors = listSuccessors(clusterState, step, installation);
+): Promise<Refusal | undefined> => {
+  const needsNodeNow = listDeparture(s, step) !== undefined && successors.isCovered !== true;
+  const present = needsNodeNow ? { nodes: caches.nodes.list(), neighbours: neighboursOf(s, successors) } : undefined;
+  const check = async (objects: Successors): Promise<Refusal | undefined> => {
+    const { admitted, refusal } = await checkAdmission(kube, objects, signal);
+    return refusal ?? (await checkPlacement(kube, objects, admitted, signal, present));
+  };
+  const refusal = await check(successors);
+  if (refusal === undefined || refusal.isTransient === true || step.do === 'BringUp') return refusal;
+  const unchanged = withoutChange(s, successors, refusal);
+  return { ...refusal, isUnrelated: unchanged !== undefined && (await check(unchanged))?.message === refusal.message };
+};
+
+const checkSuccessors = async (ctx: ControllerContext, decision: Decision, signal: AbortSignal): Promise<Verdict> => {
+  const { clusterState, step } = decision;
+  const successors = listSuccessors(clusterState, step, ctx.installation);
   if (successors === undefined) return { step };
   try {
-    const admission = await checkAdmission(kube, successors, signal);
-    const refusal = admission.refusal ?? (await checkPlacement(kube, successors, admission.admitted, signal));
+    const refusal = await findRefusal(ctx, decision, successors, signal);
     if (refusal === undefined) return { step };
     const instead = stepAfterRefusal(clusterState, step, successors, refusal);
     const hasWayOn = isAction(instead) && instead !== step;
@@ -128,14 +174,18 @@ const checkSuccessors = async (
   }
 };
 
+/** The one check for every step that takes a member away by choice: its clients have a target, and it can come back. */
+const checkDeparture = async (ctx: ControllerContext, decision: Decision, signal: AbortSignal): Promise<Verdict> => {
+  const { clusterState, step } = decision;
+  const leaving = listDeparture(clusterState, step);
+  const hold = leaving && waitForTargets(clusterState, leaving);
+  if (hold === undefined) return checkSuccessors(ctx, decision, signal);
+  return { step: step.do === 'EndOperation' ? withoutNext(step) : hold };
+};
+
 const checkStep = async (ctx: ControllerContext, decision: Decision, signal: AbortSignal): Promise<Verdict> => {
-  let observed: Observed | undefined;
-  const check = async (): Promise<Decision> => {
-    const verdict = await checkSuccessors(ctx, decision, signal);
-    observed = verdict.observed;
-    return { ...decision, step: verdict.step };
-  };
-  const { step } = await (ctx.limitRollouts?.(decision, check, signal) ?? check());
+  const check = (): Promise<Verdict> => checkDeparture(ctx, decision, signal);
+  const { step, observed } = await (ctx.limitRollouts?.(decision, check, signal) ?? check());
   const violation = observed === undefined ? findViolation(decision.clusterState, step) : undefined;
   if (violation === undefined) return { step, observed };
   const { namespace, cluster: name } = decision.clusterState.observed;

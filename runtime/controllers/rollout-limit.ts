@@ -50,7 +50,7 @@ export const createRolloutLimit = (
     }
     const startsRollout = rule === 'rollOut' || step.do === 'ResizePod' || step.do === 'CheckImage';
     if (!startsRollout || !isAction(step) || mayNeedRollout(clusterState)) return check();
-    if (quorums.list().filter(hasPermit).length + reserved >= limit) return { ...decision, step: QUEUED };
+    if (quorums.list().filter(hasPermit).length + reserved >= limit) return { step: QUEUED };
     reserved += 1;
     try {
       // A cluster whose new Pods would be rejected stops no member, so it must not block the others.
@@ -58,7 +58,7 @@ export const createRolloutLimit = (
       if (!isAction(checked.step)) return checked;
       await writePermit(decision, '', signal);
       // The step was planned for the EtcdQuorum's previous resource version.
-      return { ...decision, step: wait('RollingOut', 'the rollout is starting', 0) };
+      return { step: wait('RollingOut', 'the rollout is starting', 0) };
     } finally {
       reserved -= 1;
     }

@@ -1,7 +1,14 @@
 /** Declares how the controller treats each step. A step without an entry is a compile error. */
 
 import type { ClusterState } from './cluster/state.ts';
-import type { Step, StepOf } from './cluster/steps.ts';
+import type { ObjectName, Step, StepOf } from './cluster/steps.ts';
+import {
+  type Departure,
+  departureOfDefrag,
+  departureOfMember,
+  departureOfOperation,
+  departureOfPods,
+} from './departures.ts';
 import * as events from './report/step-events.ts';
 import type { Installation } from './store/installation.ts';
 import {
@@ -32,6 +39,8 @@ type StepTraits<Do extends Step['do']> = {
   readonly isEventEssential: boolean;
   /** If the step stops a healthy member, what must start afterwards. The controller first submits that as a dry run. */
   readonly successors: (s: ClusterState, step: StepOf<Do>, installation: Installation) => Successors | undefined;
+  /** The members that the step takes away from their clients by choice, or that it prepares for that. */
+  readonly departure: (s: ClusterState, step: StepOf<Do>) => Departure;
 };
 
 const DEFAULTS = {
@@ -41,7 +50,11 @@ const DEFAULTS = {
   event: () => undefined,
   isEventEssential: false,
   successors: () => undefined,
+  departure: () => undefined,
 } satisfies StepTraits<Step['do']>;
+
+const restartedByChoice = ({ reason, pods }: StepOf<'DeletePods'>): ObjectName | undefined =>
+  reason === 'RollingOut' || reason === 'Defragmenting' ? pods[0] : undefined;
 
 const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   Wait: DEFAULTS,
@@ -57,8 +70,8 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   DeletePods: {
     ...DEFAULTS,
     event: events.deletePods,
-    successors: (s, { reason, pods }) =>
-      reason === 'RollingOut' || reason === 'Defragmenting' ? successorsOfRestart(s, pods[0]) : undefined,
+    successors: (s, step) => successorsOfRestart(s, restartedByChoice(step)),
+    departure: (s, step) => departureOfPods(s, [restartedByChoice(step)]),
   },
 
   ForgetRecord: DEFAULTS,
@@ -66,7 +79,11 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   Configure: DEFAULTS,
   OpenToClients: { ...DEFAULTS, event: events.openToClients },
   CloseToClients: { ...DEFAULTS, event: events.closeToClients },
-  DivertClients: { ...DEFAULTS, event: events.divertClients },
+  DivertClients: {
+    ...DEFAULTS,
+    event: events.divertClients,
+    departure: (s, { pods, away }) => (away ? departureOfPods(s, pods) : undefined),
+  },
   LabelOldMember: DEFAULTS,
   StopWrongData: { ...DEFAULTS, event: events.stopWrongData },
   SetBudget: DEFAULTS,
@@ -76,6 +93,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
     reportsStatus: true,
     event: events.beginOperation,
     successors: successorsOfReplacement,
+    departure: departureOfOperation,
   },
   RecordSurge: { ...DEFAULTS, reportsStatus: true, event: events.recordSurge, successors: successorsOfSurge },
   AddLearner: DEFAULTS,
@@ -87,8 +105,13 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
     ...DEFAULTS,
     event: events.moveLeader,
     successors: (s, { restarts }) => successorsOfRestart(s, restarts),
+    departure: (s, { restarts }) => departureOfPods(s, [restarts]),
   },
-  RemoveMember: DEFAULTS,
+  RemoveMember: {
+    ...DEFAULTS,
+    departure: (s, { target }) =>
+      s.quorum?.status.operation?.cause === undefined ? departureOfMember(s, target) : undefined,
+  },
   CommitEntry: DEFAULTS,
   Retire: { ...DEFAULTS, event: events.retire },
   EndOperation: {
@@ -96,11 +119,17 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
     reportsStatus: true,
     event: events.endOperation,
     successors: (s, { next }) => next && successorsOfReplacement(s, next),
+    departure: (s, { next }) => next && departureOfOperation(s, next),
   },
 
   WriteMetadata: { ...DEFAULTS, successors: successorsOfMetadata },
   CheckImage: DEFAULTS,
-  RecordTrial: { ...DEFAULTS, reportsStatus: true, successors: successorsOfTrial },
+  RecordTrial: {
+    ...DEFAULTS,
+    reportsStatus: true,
+    successors: successorsOfTrial,
+    departure: (s, { starts }) => departureOfMember(s, starts),
+  },
   ResizePod: {
     ...DEFAULTS,
     event: events.resizePod,
@@ -112,9 +141,9 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   Downgrade: { ...DEFAULTS, event: events.downgrade },
   GrowVolumes: { ...DEFAULTS, backsOff: true },
 
-  Defragment: { ...DEFAULTS, timeoutMs: undefined, event: events.defragment },
+  Defragment: { ...DEFAULTS, timeoutMs: undefined, event: events.defragment, departure: departureOfDefrag },
   RecordDefrag: DEFAULTS,
-  DefragmentAsked: { ...DEFAULTS, timeoutMs: undefined, event: events.defragmentAsked },
+  DefragmentAsked: { ...DEFAULTS, timeoutMs: undefined, event: events.defragmentAsked, departure: departureOfDefrag },
   Disarm: { ...DEFAULTS, event: events.disarm },
 
   BeginRecovery: {
@@ -158,6 +187,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
     event: events.beginCutOver,
     isEventEssential: true,
     successors: (s, { target, incarnation }) => successorsOfCluster(s, target, incarnation),
+    departure: (s) => s.occupied,
   },
   StopReplaced: DEFAULTS,
   NoteReached: DEFAULTS,
@@ -189,6 +219,8 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
 export const traitsOf = (step: Step): StepTraits<Step['do']> => STEP_TRAITS[step.do] as StepTraits<Step['do']>;
 
 export const eventForStep = (step: Step): events.StepEvent | undefined => traitsOf(step).event(step);
+
+export const listDeparture = (s: ClusterState, step: Step): Departure => traitsOf(step).departure(s, step);
 
 export const listSuccessors = (s: ClusterState, step: Step, installation: Installation): Successors | undefined =>
   traitsOf(step).successors(s, step, installation);

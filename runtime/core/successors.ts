@@ -5,11 +5,14 @@
 
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, incarnationName } from '../../api/names.ts';
+import { hasBeenFalseFor } from './cluster/conditions.ts';
+import type { Hold } from './cluster/hold.ts';
 import type { Observed, ObservedMember, PodRejection } from './cluster/observed.ts';
 import { isReplacingData } from './cluster/seeding-view.ts';
 import type { ClusterState, Slot } from './cluster/state.ts';
 import type { ObjectName, Step, StepOf } from './cluster/steps.ts';
 import { mayRemoveFirst, withNoRoom } from './cluster/surge.ts';
+import { isRedundant } from './members/stand-in.ts';
 import { restartConfig } from './pods/member-config.ts';
 import { memberPod, memberVolume, type VolumeInput } from './pods/member-pod.ts';
 import { allPods } from './pods/member-predicates.ts';
@@ -17,7 +20,7 @@ import { isQuotaExceeded } from './pods/resource-quota.ts';
 import { metadataRecord } from './pods/template-metadata.ts';
 import { refuseCutOver } from './restore/in-place.ts';
 import { REVISION_BUMP, seedPod } from './restore/seeding.ts';
-import { runsRevision } from './rollout/state/revision.ts';
+import { runsRevision, withCurrentRevision } from './rollout/state/revision.ts';
 import { isUnderWay } from './rollout/state/rollout.ts';
 import type { Installation } from './store/installation.ts';
 import { desiredSize } from './takeover/state/old-members.ts';
@@ -28,6 +31,8 @@ export type Successors = {
   readonly member: string;
   /** Set if they belong to a stand-in. The replacement goes ahead without an optional one that exceeds a quota. */
   readonly standIn?: 'optional' | 'required';
+  /** Set if a stand-in has joined for the member, and stays for as long as they find no node. */
+  readonly isCovered?: boolean;
   readonly pods: readonly Pod[];
   readonly volumes: readonly PersistentVolumeClaim[];
   /** Names of the objects that will be gone by then and no longer count against a ResourceQuota. */
@@ -35,8 +40,10 @@ export type Successors = {
 };
 
 export type Refusal = PodRejection & {
-  /** An admission webhook is down, which may end by itself. */
+  /** An admission webhook is down, or the nodes take no new Pods, which may end by itself. */
   readonly isTransient?: boolean;
+  /** The Pod that the member last served with is refused in the same way, so no change is the cause. */
+  readonly isUnrelated?: boolean;
 };
 
 /** Placeholder for the token that the operation generates when it begins. */
@@ -131,9 +138,10 @@ export const successorsOfReplacement = (
   { kind, target, cause }: StepOf<'BeginOperation'>,
 ): Successors | undefined => {
   const slot = findSlot(s, target);
-  return kind !== 'ReplaceMember' || cause !== undefined || slot?.serving !== true || s.occupied.length > desiredSize(s)
-    ? undefined
-    : buildSuccessors(s, slot, FUTURE_TOKEN, { pods: names(slot.member.pods), volumes: names(slot.member.volumes) });
+  if (kind !== 'ReplaceMember' || cause !== undefined || slot?.serving !== true || s.occupied.length > desiredSize(s))
+    return undefined;
+  const replaced = { pods: names(slot.member.pods), volumes: names(slot.member.volumes) };
+  return { ...buildSuccessors(s, slot, FUTURE_TOKEN, replaced), isCovered: isRedundant(s, slot) };
 };
 
 /** A stand-in is built like the member that it stands in for, but has to fit beside it. */
@@ -164,6 +172,43 @@ export const successorsOfRecovery = (s: ClusterState, step: StepOf<'BeginRecover
   return { ...start, pods: [seed, ...start.pods] };
 };
 
+/**
+ * The same successors with the member's current revision and no new volume, which show whether a change has caused a
+ * refusal. A stand-in is a change in itself if it exceeds a quota.
+ */
+export const withoutChange = (s: ClusterState, successors: Successors, refusal: Refusal): Successors | undefined => {
+  const slot = findSlot(s, successors.member);
+  const served = s.quorum?.status.servedSettings;
+  if (slot === undefined || served === undefined) return undefined;
+  if (successors.standIn !== undefined && isQuotaExceeded(refusal.message)) return undefined;
+  const unchanged = successorsOfSlot(s, { ...slot, member: withCurrentRevision(s.observed, slot, served) });
+  return unchanged && { ...unchanged, replaced: successors.replaced };
+};
+
+/** The nodes of the members that keep running beside the successors. */
+export const neighboursOf = (s: ClusterState, { replaced }: Successors): readonly string[] =>
+  s.occupied.flatMap(({ pod }) => (pod?.node === undefined || replaced.pods.includes(pod.name) ? [] : [pod.node]));
+
+/** How long a change may be overdue before its deferral needs the user. */
+const DEFERRAL_NEEDS_USER_MS = 1_800_000;
+const DEFERRAL_RECHECK_MS = 15_000;
+
+const isDeferral = ({ isTransient, isUnrelated }: Refusal): boolean => isTransient === true || isUnrelated === true;
+
+/** Waits for a cause that lies outside the spec. It may last for days, so it holds back no maintenance. */
+const deferral = ({ observed, quorum }: ClusterState, member: string, { message }: Refusal): Hold => ({
+  do: 'Wait',
+  reason: 'RestartDeferred',
+  message: `${member} keeps running until a new Pod could start: ${message}`,
+  recheckMs: DEFERRAL_RECHECK_MS,
+  holdsBack: ['Rollout'],
+  rank: 'progress',
+  isUnapplied: true,
+  needsUser:
+    quorum?.status.conditions?.some(({ reason }) => reason === 'DeadlineExceeded') === true &&
+    hasBeenFalseFor(observed, 'Progressing', DEFERRAL_NEEDS_USER_MS),
+});
+
 /** The message of a rollout or replacement that is held. */
 export const heldMessage = (member: string, { reason, message }: Refusal): string =>
   `${member} keeps running, because its new Pod could not start: ${message}${
@@ -174,6 +219,9 @@ export const heldMessage = (member: string, { reason, message }: Refusal): strin
 
 export const proceedsWithoutStandIn = ({ standIn }: Successors, { message }: Refusal): boolean =>
   standIn === 'optional' && isQuotaExceeded(message);
+
+/** The next reconcile plans the following operation separately, and reports why it cannot begin. */
+export const withoutNext = ({ next: _, ...end }: StepOf<'EndOperation'>): Step => end;
 
 /** The step to execute instead of one whose successors were rejected. */
 export const stepAfterRefusal = (s: ClusterState, step: Step, successors: Successors, refusal: Refusal): Step => {
@@ -189,24 +237,20 @@ export const stepAfterRefusal = (s: ClusterState, step: Step, successors: Succes
     // The other members of the step may be admitted, and the real attempt reports the rejection.
     case 'BringUp':
       return step;
-    case 'EndOperation': {
-      // The next reconcile plans the rejected operation separately and reports the rejection.
-      const { next: _, ...end } = step;
-      return end;
-    }
+    case 'EndOperation':
+      return withoutNext(step);
     case 'BeginRecovery':
     case 'AdvanceRecovery': {
       const message = `the recovery has not stopped any member and continues once its Pods can start: ${refusal.message}`;
       return { do: 'AskHuman', reason: 'RecoveryRefused', message };
     }
     case 'BeginCutOver':
-      if (refusal.isTransient === true) {
-        const message = `the restore has not stopped any member and continues once its Pod is admitted: ${refusal.message}`;
-        return { do: 'AskHuman', reason: refusal.reason, message };
-      }
+      if (refusal.isTransient === true) return deferral(s, successors.member, refusal);
       return refuseCutOver(s, refusal.reason, `the restored member could not start: ${refusal.message}`);
     default:
-      return { do: 'AskHuman', reason: refusal.reason, message: heldMessage(successors.member, refusal) };
+      return isDeferral(refusal)
+        ? deferral(s, successors.member, refusal)
+        : { do: 'AskHuman', reason: refusal.reason, message: heldMessage(successors.member, refusal) };
   }
 };
 
@@ -223,6 +267,7 @@ export const withRejection = (
   const isUpdate = pods[0]?.metadata?.annotations?.[ANNOTATIONS.restart] === rollout?.update.restartHash;
   const revision = isUpdate ? 'update' : 'current';
   const isStart = step.do === 'BringUp';
+  if (!isStart && isDeferral(refusal)) return undefined;
   // A rollout that has reached a member only pauses, and keeps its stand-in.
   const canBlock = isUnderWay(rollout) && (isStart || !occupied.some((slot) => runsRevision(slot, rollout.update)));
   // A webhook that is down says nothing about the current revision, and must not get untried settings to every member.

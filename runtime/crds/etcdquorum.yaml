@@ -55,6 +55,7 @@ spec:
                 growUpTo: {type: string, maxLength: 32, description: The size up to which the volumes may grow with the data.}
                 slowMembers: {type: string, enum: [Avoid, Report, Ignore], description: What to do about a slow member. Defaults to Avoid.}
                 suspend: {type: boolean, description: Whether the controller only reports the status and changes nothing.}
+                minReadySeconds: {type: integer, format: int32, minimum: 0, description: Seconds for which the other members must have been in the client Service before one leaves it.}
                 progressDeadlineSeconds: {type: integer, format: int32, minimum: 1, description: Seconds after which an unfinished change is reported as DeadlineExceeded.}
                 restore:
                   type: object

@@ -11,7 +11,7 @@ import type { EtcdUser } from '../../../api/generated/etcduser.gen.ts';
 import { hasTrait, reasonsWith } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { quantityToNumber } from '../../../api/util/quantity.ts';
-import { recordedChange } from '../../core/report/changes.ts';
+import { recordedChange, unfinishedSince } from '../../core/report/changes.ts';
 import { userCondition } from '../../core/users/status.ts';
 import type { WorkQueue } from './work-queue.ts';
 
@@ -278,7 +278,7 @@ export const updateClusterMetrics = (metrics: Metrics, quorums: readonly EtcdQuo
     const change = recordedChange(status);
     if (change === undefined) continue;
     changesInFlight.inc({ kind: change.kind });
-    oldest = Math.max(oldest, (nowMs - change.since) / 1_000);
+    oldest = Math.max(oldest, (nowMs - unfinishedSince(change, status)) / 1_000);
   }
   metrics.oldestChange.set(oldest);
   updateNamedClusters(metrics, quorums);

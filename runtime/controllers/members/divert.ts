@@ -5,15 +5,20 @@ import { mayLeaveService } from '../../core/cluster/maintenance.ts';
 import type { Slot } from '../../core/cluster/state.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
 import { MAX_QUICK_DEFRAG_BYTES } from '../../core/defragmentation/connections.ts';
-import { leavesBeforeStopping } from '../../core/updates/stopping.ts';
+import { leavesBeforeStopping, propagationMs } from '../../core/updates/stopping.ts';
 import { sleep } from '../../ports/clock.ts';
 import { DONE, type Outcome, patchPod, type StepContext } from '../writes.ts';
 
-/** The time for the EndpointSlice controller and kube-proxy, which syncs at most once a second. */
-export const PROPAGATION_MS = 1_500;
+/** The annotation for a Pod that the client Service selects from now on. */
+export const openedNow = ({ ctx }: StepContext): Record<string, string> => ({
+  [ANNOTATIONS.openedAt]: new Date(ctx.clock.now()).toISOString(),
+});
 
 const setDiverted = (stepCtx: StepContext, pod: ObjectName, away: boolean): Promise<void> =>
-  patchPod(stepCtx, pod, { labels: { [LABELS.role]: away ? ROLE_DIVERTED : ROLE_VOTER } });
+  patchPod(stepCtx, pod, {
+    labels: { [LABELS.role]: away ? ROLE_DIVERTED : ROLE_VOTER },
+    annotations: { [ANNOTATIONS.divertedAt]: null, ...(away ? {} : openedNow(stepCtx)) },
+  });
 
 export const divertClients = async (
   stepCtx: StepContext,
@@ -36,7 +41,7 @@ export const divertBeforeBlocking = async (
   const open = s.occupied.filter((slot) => slot.serving && slot.pod?.uid === pod.uid && slot.pod.diverted !== true);
   if (open.length === 0 || !mayLeaveService(s, open, { forLong: false })) return;
   await setDiverted(stepCtx, pod, true);
-  await sleep(stepCtx.ctx.clock, PROPAGATION_MS, stepCtx.signal);
+  await sleep(stepCtx.ctx.clock, propagationMs(s), stepCtx.signal);
 };
 
 const leavingFor = (recheckMs: number): Outcome => ({
@@ -55,15 +60,17 @@ export const divertBeforeStopping = async (
   slot: Slot | undefined,
 ): Promise<Outcome | undefined> => {
   const { now } = stepCtx.observed;
-  if (slot?.pod === undefined || !leavesBeforeStopping(stepCtx.decision.clusterState, slot)) return undefined;
+  const s = stepCtx.decision.clusterState;
+  if (slot?.pod === undefined || !leavesBeforeStopping(s, slot)) return undefined;
+  const waitMs = propagationMs(s);
   if (slot.pod.diverted === true) {
-    const remainingMs = (slot.pod.divertedAt ?? 0) + PROPAGATION_MS - now;
+    const remainingMs = (slot.pod.divertedAt ?? 0) + waitMs - now;
     // A longer time means that the previous controller's clock was ahead.
-    return remainingMs > 0 && remainingMs <= PROPAGATION_MS ? leavingFor(remainingMs) : undefined;
+    return remainingMs > 0 && remainingMs <= waitMs ? leavingFor(remainingMs) : undefined;
   }
   await patchPod(stepCtx, slot.pod, {
     labels: { [LABELS.role]: ROLE_DIVERTED },
     annotations: { [ANNOTATIONS.divertedAt]: new Date(now).toISOString() },
   });
-  return leavingFor(PROPAGATION_MS);
+  return leavingFor(waitMs);
 };

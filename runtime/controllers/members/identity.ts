@@ -27,6 +27,7 @@ import {
   writeMemberStatus,
   writeQuorumStatus,
 } from '../writes.ts';
+import { openedNow } from './divert.ts';
 
 export const adopt = async (stepCtx: StepContext, { clusterUID }: StepOf<'Adopt'>): Promise<Outcome> => {
   const { ctx, observed, signal } = stepCtx;
@@ -109,7 +110,7 @@ const openPod = async (stepCtx: StepContext, pod: StepOf<'OpenToClients'>['pods'
   }
   await patchPod(stepCtx, pod, {
     labels: { [LABELS.role]: pod.diverted === true ? ROLE_DIVERTED : ROLE_VOTER },
-    annotations: { [ANNOTATIONS.verifiedContainer]: pod.container },
+    annotations: { [ANNOTATIONS.verifiedContainer]: pod.container, ...openedNow(stepCtx) },
   });
 };
 

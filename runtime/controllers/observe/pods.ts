@@ -22,8 +22,20 @@ import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 import { observeNodeByName, readZone } from './nodes.ts';
 import { observeSeed, podPhase } from './seed-pods.ts';
 
-export const isReady = ({ status }: Pod): boolean =>
-  status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true;
+const isTrue = ({ status }: Pod, conditionType: string): boolean =>
+  status?.conditions?.some(({ type, status: value }) => type === conditionType && value === 'True') === true;
+
+export const isReady = (pod: Pod): boolean => isTrue(pod, 'Ready');
+
+/**
+ * A load balancer opens its readiness gate only for a Pod that the Service selects. While the controller keeps the Pod out
+ * of the Service, it must therefore not wait for the gate.
+ */
+const isReadyOrGated = (pod: Pod): boolean =>
+  isReady(pod) ||
+  (pod.metadata?.labels?.[LABELS.role] === ROLE_DIVERTED &&
+    pod.spec?.readinessGates !== undefined &&
+    isTrue(pod, 'ContainersReady'));
 
 /** Whether the client Service routes to this Pod. */
 export const isServing = (pod: Stored<Pod>): boolean =>
@@ -121,7 +133,7 @@ export const observedPod = async (
     host,
     zone: node === undefined ? undefined : readZone(ctx.caches.nodes.get('', node)),
     ip,
-    ready: isReady(pod),
+    ready: isReadyOrGated(pod),
     readySince: isReady(pod) ? milliseconds(condition('Ready')?.lastTransitionTime) : undefined,
     unschedulable: unschedulable(pod),
     scheduledAt: node === undefined ? undefined : milliseconds(condition('PodScheduled')?.lastTransitionTime),
@@ -130,6 +142,7 @@ export const observedPod = async (
     voterRole: role === ROLE_VOTER || role === ROLE_DIVERTED,
     diverted: role === ROLE_DIVERTED || undefined,
     divertedAt: role === ROLE_DIVERTED ? milliseconds(metadata.annotations?.[ANNOTATIONS.divertedAt]) : undefined,
+    openedAt: milliseconds(metadata.annotations?.[ANNOTATIONS.openedAt]),
     awaitsFiles: awaitsFiles(pod) || undefined,
     config,
     trust: readTrust(pod),

@@ -70,6 +70,7 @@ export type HoldReason =
       // Changes
       | 'RollingOut'
       | 'RolloutQueued'
+      | 'RestartDeferred'
       | 'Unschedulable'
       | 'RolloutHeld'
       | 'UpgradeRefused'

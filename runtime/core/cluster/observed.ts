@@ -169,6 +169,8 @@ export type ObservedPod = {
   readonly diverted?: true | undefined;
   /** When that began, if the reason was that the Pod is about to be stopped. */
   readonly divertedAt?: Instant | undefined;
+  /** When the client Service last began to select it. Absent in simulations, and if an earlier release did that. */
+  readonly openedAt?: Instant | undefined;
   /** Set until Velero has filled the volume, which it does only through this Pod. */
   readonly awaitsFiles?: true | undefined;
   /** The annotation that holds the configuration for etcd's next start. */

@@ -72,12 +72,15 @@ export const exceededResource = ({ containers }: PodSpec, { status }: Node): str
     return requested > (quantityToNumber(status?.allocatable?.[name] ?? '') ?? Number.POSITIVE_INFINITY);
   });
 
-/** Whether the node accepts the Pod at present, given its cordon and the transient taints that {@link mayRunOn} ignores. */
-export const isSchedulable = (pod: PodSpec, { spec }: Node): boolean =>
-  spec?.unschedulable !== true &&
-  (spec?.taints ?? []).every(
-    (taint) => !isDrainTaint(taint) && (taint.effect === 'PreferNoSchedule' || isTolerated(pod, taint)),
+/** The taint that keeps the Pod off the node at present, including the transient ones that {@link mayRunOn} ignores. */
+export const closingTaint = (pod: PodSpec, { spec }: Node): Taint | undefined =>
+  spec?.taints?.find(
+    (taint) => isDrainTaint(taint) || (taint.effect !== 'PreferNoSchedule' && !isTolerated(pod, taint)),
   );
+
+/** Whether the node accepts the Pod at present, given its cordon and its taints. */
+export const isSchedulable = (pod: PodSpec, node: Node): boolean =>
+  node.spec?.unschedulable !== true && closingTaint(pod, node) === undefined;
 
 /**
  * Why the Pod can never run where its volume is, or undefined if it might. Unless the volume is local to one node, an

@@ -51,6 +51,15 @@ export const recordedChange = (status: EtcdQuorumStatus | undefined): Change | u
   };
 };
 
+/**
+ * Since when the change counts as unfinished. A CA rotation restarts every member twice, which behind a load balancer
+ * takes longer than any other change may, so its time starts again whenever the cluster's readiness changes.
+ */
+export const unfinishedSince = ({ kind, since }: Change, status: EtcdQuorumStatus | undefined): number => {
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  return kind === 'CaChange' && ready !== undefined ? Math.max(since, Date.parse(ready.lastTransitionTime)) : since;
+};
+
 const unreadySince = ({ member }: Slot): string | undefined => {
   const ready = (member.status.conditions ?? []).find(({ type }) => type === 'Ready');
   return ready?.status === 'False' ? ready.lastTransitionTime : undefined;

@@ -105,11 +105,12 @@ const availableByMembers = (state: State): ConditionValue => {
   };
 };
 
-/** Whether the current change has exceeded `progressDeadlineSeconds`. */
+/** Whether the current change has exceeded `progressDeadlineSeconds`, in which waiting for the network does not count. */
 const isPastDeadline = ({ s: { quorum, observed } }: StatusInput): boolean => {
   const progressing = quorum?.status.conditions?.find(({ type }) => type === 'Progressing');
   if (progressing?.reason === 'DeadlineExceeded') return true;
-  const seconds = quorum?.spec.progressDeadlineSeconds ?? 600;
+  const { progressDeadlineSeconds = 600, minReadySeconds = 0, replicas = 0 } = quorum?.spec ?? {};
+  const seconds = progressDeadlineSeconds + replicas * minReadySeconds;
   return progressing?.status === 'True' && observed.now - Date.parse(progressing.lastTransitionTime) > seconds * 1_000;
 };
 

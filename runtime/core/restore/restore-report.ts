@@ -113,6 +113,9 @@ const verifyingState = (of: Restoring, { seed, quorum, unavailable }: RestoreObs
   const refused = quorum?.status.conditions?.find(({ reason }) => reason === 'PodRefused');
   if (refused !== undefined && (seed === undefined || of.verified !== undefined))
     return { phase: 'Verifying', reason: 'PodRefused', message: refused.message ?? '' };
+  const deferred = quorum?.status.conditions?.find(({ reason }) => reason === 'RestartDeferred');
+  if (deferred !== undefined && of.verified !== undefined)
+    return { phase: 'Verifying', reason: 'RestartDeferred', message: deferred.message ?? '' };
   const blocker = quorum && findClusterBlocker(quorum);
   if (of.verified === undefined) {
     if (blocker?.reason === 'ClusterPaused' || blocker?.reason === 'ClusterSuspended')

@@ -1,14 +1,24 @@
 /**
  * A member leaves the client Service before it is stopped. Its clients reconnect at once, and gRPC waits a second if the
- * Service still sends them to that member. See docs/design/rollouts.md#leaving-the-client-service.
+ * Service still sends them to that member. See docs/design/stopping-members.md#leaving-the-client-service.
  */
 import { isBeingDefragmented, mayLeaveService } from '../cluster/maintenance.ts';
 import { type ClusterState, isSuspended, type Slot } from '../cluster/state.ts';
 import { hasOutdatedTrust } from '../rollout/restarts.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
 
-/** A member that has not been stopped by then gets clients again, because something else holds it up. */
-const STOP_TIMEOUT_MS = 10_000;
+/** The time for the EndpointSlice controller and kube-proxy, which by default syncs at most once a second. */
+export const PROPAGATION_MS = 1_500;
+/** Networks drop a target much faster than they add one. GKE's kube-proxy, for example, syncs every ten seconds. */
+const MAX_PROPAGATION_MS = 15_000;
+/** A member that has not been stopped this long after it could have been gets clients again: something holds it up. */
+const STOP_TIMEOUT_MS = 8_500;
+
+export const minReadyMs = ({ quorum }: ClusterState): number => (quorum?.spec.minReadySeconds ?? 0) * 1_000;
+
+/** How long new clients may still reach a member that has left the client Service. */
+export const propagationMs = (s: ClusterState): number =>
+  Math.max(PROPAGATION_MS, Math.min(minReadyMs(s), MAX_PROPAGATION_MS));
 
 /** Whether the member has to stop, and the others can take its clients until then. */
 export const leavesBeforeStopping = (s: ClusterState, slot: Slot): boolean => {
@@ -22,5 +32,5 @@ export const leavesBeforeStopping = (s: ClusterState, slot: Slot): boolean => {
 
 export const isAboutToStop = (s: ClusterState, slot: Slot): boolean =>
   slot.pod?.divertedAt !== undefined &&
-  s.observed.now < slot.pod.divertedAt + STOP_TIMEOUT_MS &&
+  s.observed.now < slot.pod.divertedAt + propagationMs(s) + STOP_TIMEOUT_MS &&
   leavesBeforeStopping(s, slot);

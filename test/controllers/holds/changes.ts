@@ -4,7 +4,7 @@ import { mock } from 'node:test';
 import { API_VERSION, IMAGE_CHECK_ROLE, LABELS } from '../../../api/names.ts';
 import type { HoldReason } from '../../../runtime/core/cluster/hold-reasons.ts';
 import { PHASES } from '../../../runtime/core/plan.ts';
-import { resources } from '../../../runtime/ports/kube.ts';
+import { KubeError, resources } from '../../../runtime/ports/kube.ts';
 import { StatusError } from '../../fakes/fake-kube-store.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
 import { requestDefrag } from '../storage/defrag-scenarios.ts';
@@ -55,6 +55,16 @@ export const CHANGE_CASES = {
         metadata: { name: 'other', namespace: NAMESPACE, labels: { [LABELS.rollingOut]: '' } },
         spec: { replicas: 3, version: '3.6.16', medium: '' },
       });
+      harness.edit(NEW_OPTION);
+    },
+    outcome: SERVING,
+  },
+  RestartDeferred: {
+    when: 'a webhook is down for dry runs',
+    running: ONE,
+    cause: (harness) => {
+      const error = new KubeError('Unavailable', 'Internal error occurred: failed calling webhook "mesh.example.com"');
+      harness.intercept(({ what }, proceed) => (what === 'dry-run pods' ? Promise.reject(error) : proceed()));
       harness.edit(NEW_OPTION);
     },
     outcome: SERVING,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { LABELS, ROLE_DIVERTED, ROLE_VOTER } from '../../../api/names.ts';
-import { PROPAGATION_MS } from '../../../runtime/controllers/members/divert.ts';
+import { PROPAGATION_MS } from '../../../runtime/core/updates/stopping.ts';
 import { withCluster } from '../canary.ts';
 import type { Harness } from '../harness.ts';
 

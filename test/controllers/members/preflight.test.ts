@@ -132,14 +132,6 @@ describe('a rollout', () => {
   );
 
   it(
-    'is held by a webhook that is down',
-    withCluster({ replicas: 1 }, async (harness) => {
-      rejectPods(harness, () => 'Internal error occurred: failed calling webhook "mesh.example.com"', 500);
-      await assertHeld(harness, limits('2Gi'), 'PodRefused', /mesh\.example\.com/);
-    }),
-  );
-
-  it(
     'stops no member while the dry run fails, and reports the cause after the progress deadline',
     withCluster({ replicas: 1, progressDeadlineSeconds: 60 }, async (harness) => {
       const before = podUIDs(harness);
@@ -177,17 +169,6 @@ describe('a rollout', () => {
         /is on node node-0, which the nodeSelector/,
       ),
     ),
-  );
-
-  it(
-    'is held by a taint on the node of its volume, unless admission adds the toleration',
-    withCluster({ replicas: 1 }, async (harness) => {
-      const node = harness.store.get({ resource: resources.nodes, name: 'node-0' });
-      harness.store.put(resources.nodes, { ...node, spec: { taints: [{ key: 'dedicated', effect: 'NoSchedule' }] } });
-      await assertHeld(harness, limits('2Gi'), 'Unschedulable', /taint dedicated/);
-      harness.store.setAdmission(({ spec }) => Object.assign(spec ?? {}, { tolerations: [{ key: 'dedicated' }] }));
-      await harness.settled();
-    }),
   );
 
   it(
@@ -233,7 +214,8 @@ it(
   withCluster({ replicas: 5 }, async (harness) => {
     rejectPods(harness, () => 'violates PodSecurity');
     harness.remove(resources.etcdmembers, `${CLUSTER}-1`);
-    await assertStalled(harness, 'PodRefused', /demo-1 keeps running.*PodSecurity/);
+    await harness.until((now) => condition(now, 'Progressing')?.reason === 'RestartDeferred', 'the move is deferred');
+    assert.match(condition(harness, 'Progressing')?.message ?? '', /demo-1 keeps running.*PodSecurity/);
     assert.equal((await harness.membership())?.members.length, 5);
     harness.edit({ replicas: 3 });
     await harness.settled();

@@ -118,6 +118,7 @@ spec:
     - etcd.example.org
     - 203.0.113.7
   medium: ""
+  minReadySeconds: 180
   replicas: 3
   tls:
     client:

@@ -41,6 +41,7 @@ const ROW_OF = {
   rebalance: 'replacement',
   slowMembers: STATELESS,
   suspend: STATELESS,
+  minReadySeconds: STATELESS,
   progressDeadlineSeconds: STATELESS,
   crossplane: STATELESS,
 
