@@ -24,7 +24,7 @@ export const servedMetadata = (
 /** A member's spec with the current revision. Its storage follows the spec, because no Pod is made from that. */
 export const withServedSettings = (spec: EtcdMemberSpec, served: ServedSettings): EtcdMemberSpec => {
   const { options: _options, derivedQuota: _quota, tls: _tls, jwt: _jwt, helperTemplate, ...rest } = spec;
-  const { restartHash: _restart, fixedHash: _fixed, pod, metadata, ...settings } = served;
+  const { restartHash: _restart, fixedHash: _fixed, pod, metadata, previousMetadata: _previous, ...settings } = served;
   return {
     ...rest,
     ...(metadata === undefined ? omitUndefined({ helperTemplate }) : {}),

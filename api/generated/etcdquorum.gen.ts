@@ -2413,6 +2413,10 @@ export interface EtcdQuorumServedSettings {
    */
   metadata?: object;
   /**
+   * What metadata has replaced, until a Pod that was created with it serves.
+   */
+  previousMetadata?: object;
+  /**
    * As spec.helperTemplate of an EtcdMember.
    */
   helperTemplate?: object;
@@ -2435,6 +2439,52 @@ export interface EtcdQuorumTrialMember {
    * Its state before. A member that was Failing with the previous settings does not end the attempt by failing again.
    */
   was: EtcdQuorumTrialMemberWas;
+}
+/**
+ * The Pod that has to stay healthy for 30 seconds: the first one with the new settings or, while suspicion is set, that member's Pod with the previous ones.
+ */
+export interface EtcdQuorumTrialSoak {
+  /**
+   * UID of the Pod.
+   */
+  podUID: string;
+  /**
+   * ID of its etcd container. Another one means a restart.
+   */
+  containerID: string;
+  /**
+   * When it was first seen to serve.
+   */
+  since: string;
+  /**
+   * Whether the other members may follow.
+   */
+  passed?: boolean;
+}
+/**
+ * A failure that the new settings may have caused. The member returns to servedSettings, and the rollout then either starts again or records the failure.
+ */
+export interface EtcdQuorumTrialSuspicion {
+  /**
+   * Name of the EtcdMember that failed.
+   */
+  member: string;
+  /**
+   * Reason of the failure, such as Evicted or Restarted.
+   */
+  reason: string;
+  /**
+   * Description of the failure.
+   */
+  message: string;
+  /**
+   * When the failure was noticed.
+   */
+  time: string;
+  /**
+   * Whether the member has failed in the same way with servedSettings.
+   */
+  withBothRevisions?: boolean;
 }
 /**
  * Why the attempt ended. All members use servedSettings until the spec changes or a retry is requested.
@@ -2473,6 +2523,22 @@ export interface EtcdQuorumTrial {
    * The members that get the new settings before any member has served with them.
    */
   members: EtcdQuorumTrialMember[];
+  /**
+   * The problems that the cluster had before the first member got the new settings, such as MemberSlow.
+   */
+  problemsBefore?: string[];
+  /**
+   * The Pod that has to stay healthy for 30 seconds: the first one with the new settings or, while suspicion is set, that member's Pod with the previous ones.
+   */
+  soak?: EtcdQuorumTrialSoak;
+  /**
+   * A failure that the new settings may have caused. The member returns to servedSettings, and the rollout then either starts again or records the failure.
+   */
+  suspicion?: EtcdQuorumTrialSuspicion;
+  /**
+   * The reasons of the failures after which the rollout started again by itself.
+   */
+  earlierFailures?: string[];
   /**
    * Why the attempt ended. All members use servedSettings until the spec changes or a retry is requested.
    */
@@ -2872,6 +2938,10 @@ export interface EtcdQuorumStatus {
    * The class that all volumes with data were requested with, set only while the EtcdMembers request another.
    */
   volumeClass?: EtcdQuorumVolumeClass;
+  /**
+   * As trial, for a change of the Pods' labels and annotations.
+   */
+  metadataTrial?: object;
   /**
    * The parts of spec.tls that have not taken effect, because no member uses them or is about to. Mutual is the requirement of a client certificate.
    */

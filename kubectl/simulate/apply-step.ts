@@ -7,8 +7,8 @@ import type { Observed, ObservedMember, ObservedPod } from '../../runtime/core/c
 import { classify } from '../../runtime/core/cluster/state.ts';
 import type { BeginOperation, Step } from '../../runtime/core/cluster/steps.ts';
 import { emptiedStatus } from '../../runtime/core/members/end-operation.ts';
-import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
-import type { Trial } from '../../runtime/core/rollout/state/rollout.ts';
+import type { Trial } from '../../runtime/core/rollout/state/experiment.ts';
+import { metadataRecord } from '../../runtime/core/rollout/state/template-metadata.ts';
 import type { EtcdMember, EtcdMemberStatus } from '../../runtime/ports/etcd.ts';
 import { memberListEntry, servingPod, simulatedMemberID, volumeFor, withAllServing } from './cluster-copy.ts';
 
@@ -152,7 +152,7 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
     case 'RecordSurge':
       return withRecords(observed, step.records);
     case 'RecordTrial':
-      return withRecords(observed, { trial: step.trial });
+      return withRecords(observed, { [step.field]: step.trial });
     case 'Configure':
       return mapPods(observed, (pod) => ({ ...pod, ...step.pods.find(({ uid }) => uid === pod.uid) }));
     case 'SetBudget':

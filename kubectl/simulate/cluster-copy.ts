@@ -23,7 +23,7 @@ import { volumeRecord } from '../../runtime/core/cluster/volume-record.ts';
 import { TOPOLOGY_KEYS } from '../../runtime/core/placement/domains.ts';
 import { readResources } from '../../runtime/core/pods/pod-resources.ts';
 import { isSchedulable, mayRunOn } from '../../runtime/core/pods/scheduling.ts';
-import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
+import { metadataRecord } from '../../runtime/core/rollout/state/template-metadata.ts';
 import type { EtcdMember as ListedMember } from '../../runtime/ports/etcd.ts';
 
 /**

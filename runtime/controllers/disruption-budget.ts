@@ -15,7 +15,7 @@ import {
 } from '../../api/names.ts';
 import type { StepOf } from '../core/cluster/steps.ts';
 import { controlledBy } from '../core/pods/member-pod.ts';
-import { metadataRecord } from '../core/pods/template-metadata.ts';
+import { metadataRecord } from '../core/rollout/state/template-metadata.ts';
 import { resources } from '../ports/kube.ts';
 import { FIELD_MANAGER, kinds } from './context.ts';
 import { DONE, deleteObject, type Outcome, type StepContext, updateCache } from './writes.ts';

@@ -160,6 +160,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     ...(restores.length === 0 ? {} : { restores }),
     early,
     imageChecks: observedImageChecks(ctx, cluster),
+    ...omitUndefined({ imageCheckedAt: ctx.state.imageCheckedAt.get(clusterKey(cluster)) }),
     ...observedDefrags(ctx, cluster),
     ...(hasUsers ? { hasUsers } : {}),
   };

@@ -43,6 +43,10 @@ export type ProcessState = {
   readonly earlyVolumeFailedAt: WeakMap<Stored<KubeObject>, number>;
   /** The EtcdMembers whose image check was rejected. It is tried again after any change to the EtcdMember. */
   readonly imageCheckRefused: WeakSet<Stored<KubeObject>>;
+  /** When each cluster's last image check began, by `clusterKey`. */
+  readonly imageCheckedAt: Map<string, number>;
+  /** Since when the kubelet has failed to pull or create a container, by Pod UID. The Pod's status does not say. */
+  readonly failingSince: Map<string, number>;
 };
 
 /** A copy of a namespace has incarnations of the same names. */
@@ -60,20 +64,40 @@ export const createProcessState = (): ProcessState => ({
   reserveStatusWrite: createStatusThrottle(),
   earlyVolumeFailedAt: new WeakMap(),
   imageCheckRefused: new WeakSet(),
+  imageCheckedAt: new Map(),
+  failingSince: new Map(),
 });
 
 export const forgetCluster = (state: ProcessState, key: string): void => {
-  const { lastSeen, compactions, latencies, authStatusCache, fullNames } = state;
-  for (const byCluster of [lastSeen, compactions, latencies, authStatusCache, fullNames]) byCluster.delete(key);
+  const { lastSeen, compactions, latencies, authStatusCache, fullNames, imageCheckedAt } = state;
+  for (const byCluster of [lastSeen, compactions, latencies, authStatusCache, fullNames, imageCheckedAt])
+    byCluster.delete(key);
 };
 
-const MAX_TRACKED_DELETIONS = 2_000;
+const MAX_TRACKED_OBJECTS = 2_000;
+
+/** Sets and Maps keep the order of insertion. */
+const dropOldest = (byUID: Set<string> | Map<string, unknown>): void => {
+  for (const old of byUID.keys()) {
+    if (byUID.size <= MAX_TRACKED_OBJECTS) break;
+    byUID.delete(old);
+  }
+};
 
 export const rememberDeletion = ({ deleted }: ProcessState, uid: string): void => {
   deleted.add(uid);
-  // Evict the oldest entries (a Set keeps insertion order), whose watch events arrived long ago.
-  for (const old of deleted) {
-    if (deleted.size <= MAX_TRACKED_DELETIONS) break;
-    deleted.delete(old);
-  }
+  // The watch events of the oldest entries arrived long ago.
+  dropOldest(deleted);
+};
+
+/** Since when this process has seen the Pod fail without interruption. */
+export const trackFailure = (
+  { failingSince }: ProcessState,
+  uid: string,
+  { isFailing, now }: { readonly isFailing: boolean; readonly now: number },
+): number | undefined => {
+  if (!isFailing) failingSince.delete(uid);
+  else if (!failingSince.has(uid)) failingSince.set(uid, now);
+  dropOldest(failingSince);
+  return failingSince.get(uid);
 };

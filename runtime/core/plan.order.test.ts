@@ -70,7 +70,8 @@ const withChange = (of: Observed): Observed =>
     status: { servedSettings: { restartHash: 'older', version: '3.6.16', pod: { containers: [{ name: 'etcd' }] } } },
   });
 
-const unpullable = (i: number): string => voter(i, 'waiting=ErrImagePull host=ready').replace(/ \| answers [^|]*/, ' ');
+const unpullable = (i: number): string =>
+  voter(i, 'waiting=ErrImagePull host=ready age=120').replace(/ \| answers [^|]*/, ' ');
 
 const since = new Date(0).toISOString();
 
@@ -373,7 +374,16 @@ const ORDER: Readonly<Record<string, Order>> = {
     free: 'a peer URL is updated in one call, and neither depends on the other',
   },
   'collectCaChanges, checkImage': { free: 'an image check restarts nobody' },
-  'checkImage, resizeInPlace': { free: 'a member whose image changes is not resized' },
+  'checkImage, waitForCanary': { free: 'mutually exclusive: the check ends before the first member gets the image' },
+  'waitForCanary, resizeInPlace': {
+    both: () => {
+      const input = withChange(
+        withOtherCPU(observed(...BOOTSTRAPPED, voter(0, 'running ready voter proven outdated'), voter(1), voter(2))),
+      );
+      const soaking = { readySince: input.now, fixedHash: 'same' };
+      return withPod(withPod(input, 1, soaking), 2, soaking);
+    },
+  },
   'resizeInPlace, rollOut': { both: () => withOtherCPU() },
 
   'growFullVolume, configureAuth': {
@@ -449,8 +459,7 @@ const withRemovedOldPod = (): Observed => {
   };
 };
 
-const withOtherCPU = (): Observed => {
-  const one = observed(...SINGLE_MEMBER, voter(0, 'running ready voter proven outdated'));
+const withOtherCPU = (one = observed(...SINGLE_MEMBER, voter(0, 'running ready voter proven outdated'))): Observed => {
   const containers = [{ name: 'etcd', resources: { requests: { cpu: '2' } } }];
   const { members } = withSpec(one, { template: { metadata: {}, spec: { containers } } });
   const before = { requests: { cpu: '1' } };

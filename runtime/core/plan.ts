@@ -66,7 +66,7 @@ import { downgrade } from './rollout/downgrade.ts';
 import { checkImage } from './rollout/image-check.ts';
 import { resizeInPlace } from './rollout/resize.ts';
 import { giveUpSettings } from './rollout/rollback.ts';
-import { remakeOutdatedPods, rollOut, waitForMembers } from './rollout/rules.ts';
+import { remakeOutdatedPods, rollOut, waitForCanary, waitForMembers } from './rollout/rules.ts';
 import { takeOver } from './takeover/begin.ts';
 import { removeOldMembers } from './takeover/remove-members.ts';
 import {
@@ -276,6 +276,8 @@ export const PHASES: readonly Phase[] = [
     collectCaChanges,
     // No member may stop for an image that its node cannot run.
     checkImage,
+    // The two rules below would give the change to a second member.
+    waitForCanary,
     // Spares the member that rollOut would restart next.
     resizeInPlace,
     // Restarts a member only if no rule above has anything to do.

@@ -17,11 +17,11 @@ import { restartConfig } from './pods/member-config.ts';
 import { memberPod, memberVolume, type VolumeInput } from './pods/member-pod.ts';
 import { allPods } from './pods/member-predicates.ts';
 import { isQuotaExceeded } from './pods/resource-quota.ts';
-import { metadataRecord } from './pods/template-metadata.ts';
 import { refuseCutOver } from './restore/in-place.ts';
 import { REVISION_BUMP, seedPod } from './restore/seeding.ts';
 import { runsRevision, withCurrentRevision } from './rollout/state/revision.ts';
 import { isUnderWay } from './rollout/state/rollout.ts';
+import { metadataRecord } from './rollout/state/template-metadata.ts';
 import type { Installation } from './store/installation.ts';
 import { desiredSize } from './takeover/state/old-members.ts';
 

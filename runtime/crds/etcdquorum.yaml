@@ -1190,6 +1190,7 @@ spec:
                     jwt: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.jwt of an EtcdMember.}
                     pod: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.template.spec of an EtcdMember.}
                     metadata: {type: object, x-kubernetes-preserve-unknown-fields: true, description: 'As spec.template.metadata of an EtcdMember, without the label that names the member.'}
+                    previousMetadata: {type: object, x-kubernetes-preserve-unknown-fields: true, description: 'What metadata has replaced, until a Pod that was created with it serves.'}
                     helperTemplate: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.helperTemplate of an EtcdMember.}
                 volumeClass:
                   type: object
@@ -1198,6 +1199,10 @@ spec:
                     another.
                   properties:
                     name: {type: string, description: Name of the StorageClass. Unset for the default class.}
+                metadataTrial:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  description: As trial, for a change of the Pods' labels and annotations.
                 pendingTLS:
                   type: array
                   maxItems: 3
@@ -1226,6 +1231,39 @@ spec:
                             description: >-
                               Its state before. A member that was Failing with the previous settings does not end the
                               attempt by failing again.
+                    problemsBefore:
+                      type: array
+                      maxItems: 8
+                      description: The problems that the cluster had before the first member got the new settings, such as MemberSlow.
+                      items: {type: string}
+                    soak:
+                      type: object
+                      description: >-
+                        The Pod that has to stay healthy for 30 seconds: the first one with the new settings or, while
+                        suspicion is set, that member's Pod with the previous ones.
+                      required: [podUID, containerID, since]
+                      properties:
+                        podUID: {type: string, description: UID of the Pod.}
+                        containerID: {type: string, description: ID of its etcd container. Another one means a restart.}
+                        since: {type: string, format: date-time, description: When it was first seen to serve.}
+                        passed: {type: boolean, description: Whether the other members may follow.}
+                    suspicion:
+                      type: object
+                      description: >-
+                        A failure that the new settings may have caused. The member returns to servedSettings, and the
+                        rollout then either starts again or records the failure.
+                      required: [member, reason, message, time]
+                      properties:
+                        member: {type: string, description: Name of the EtcdMember that failed.}
+                        reason: {type: string, description: 'Reason of the failure, such as Evicted or Restarted.'}
+                        message: {type: string, description: Description of the failure.}
+                        time: {type: string, format: date-time, description: When the failure was noticed.}
+                        withBothRevisions: {type: boolean, description: Whether the member has failed in the same way with servedSettings.}
+                    earlierFailures:
+                      type: array
+                      maxItems: 8
+                      description: The reasons of the failures after which the rollout started again by itself.
+                      items: {type: string}
                     failure:
                       type: object
                       description: >-

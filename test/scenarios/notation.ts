@@ -37,7 +37,7 @@ import type {
 } from '../../runtime/core/cluster/observed.ts';
 import { classify } from '../../runtime/core/cluster/state.ts';
 import { bootstrapConfig, joiningConfig, restartConfig } from '../../runtime/core/pods/member-config.ts';
-import { metadataRecord } from '../../runtime/core/pods/template-metadata.ts';
+import { metadataRecord } from '../../runtime/core/rollout/state/template-metadata.ts';
 import type { EtcdMemberStatus as EtcdAnswer, EtcdMember } from '../../runtime/ports/etcd.ts';
 
 export const CLUSTER = 'demo';

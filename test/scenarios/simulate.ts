@@ -996,7 +996,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
         yield;
       }
       if (clusterState.quorum === undefined) return undefined;
-      const status = omitUndefined({ ...clusterState.quorum.status, trial: step.trial });
+      const status = omitUndefined({ ...clusterState.quorum.status, [step.field]: step.trial });
       const after = classify({ ...clusterState.observed, quorum: { ...clusterState.quorum, status } });
       writeQuorum(sim, decision, buildQuorumStatus(decision, after, {}));
       return undefined;

@@ -1,11 +1,11 @@
 /** Finds the Pods that check a new image on the members' nodes. */
 import { ANNOTATIONS, CONTAINER, IMAGE_CHECK_ROLE, LABELS } from '../../../api/names.ts';
-import type { ObservedImageCheck, ObservedPod } from '../../core/cluster/observed.ts';
+import type { ObservedImageCheck } from '../../core/cluster/observed.ts';
 import { imageCheckName } from '../../core/pods/image-check-pod.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { containerStatus } from './helper-pods.ts';
 import { isDeleting, milliseconds } from './metadata.ts';
-import { observedContainer } from './pods.ts';
+import { observedContainer, observedFate } from './pods.ts';
 
 export const observedImageChecks = (ctx: ControllerContext, cluster: ClusterName): readonly ObservedImageCheck[] =>
   ctx.caches.members
@@ -19,7 +19,7 @@ export const observedImageChecks = (ctx: ControllerContext, cluster: ClusterName
       const observed = {
         name,
         uid,
-        phase: (pod.status?.phase ?? 'Pending') as ObservedPod['phase'],
+        ...observedFate(ctx, pod),
         createdAt: milliseconds(creationTimestamp) ?? ctx.clock.now(),
         restartHash: annotations?.[ANNOTATIONS.restart],
         node: pod.spec?.nodeName,

@@ -10,12 +10,15 @@ import {
   ROLE_DIVERTED,
   ROLE_VOTER,
 } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { unknown } from '../../core/cluster/fact.ts';
 import type { ObservedContainer, ObservedPod } from '../../core/cluster/observed.ts';
 import { VELERO_CONTAINER } from '../../core/cluster/recreated.ts';
+import { creationProblem } from '../../core/pods/container-problems.ts';
 import { readResources } from '../../core/pods/pod-resources.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';
+import { trackFailure } from '../process-state.ts';
 import { probeMember } from './etcd-status.ts';
 import { unschedulable } from './helper-pods.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
@@ -78,6 +81,21 @@ export const unreadyOther = ({ status }: Pod): ObservedPod['unreadyOther'] => {
   return found === undefined ? undefined : { name: found.name, ...observedContainer(found) };
 };
 
+/** What the kubelet has done to the Pod as a whole. */
+export const observedFate = (
+  ctx: ControllerContext,
+  pod: Stored<Pod>,
+): Pick<ObservedPod, 'failingSince' | 'endedBecause'> => {
+  const { phase, reason, message, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const isFailing = [...initContainerStatuses, ...containerStatuses].some(
+    (status) => creationProblem(observedContainer(status)) !== undefined,
+  );
+  return omitUndefined({
+    failingSince: trackFailure(ctx.state, pod.metadata.uid, { isFailing, now: ctx.clock.now() }),
+    endedBecause: phase === 'Failed' && reason !== undefined ? (message ?? reason) : undefined,
+  });
+};
+
 const awaitsFiles = ({ spec, status }: Pod): boolean =>
   spec?.initContainers?.some(({ name }) => name === VELERO_CONTAINER) === true &&
   status?.initContainerStatuses?.find(({ name }) => name === VELERO_CONTAINER)?.state?.terminated?.exitCode !== 0;
@@ -129,6 +147,7 @@ export const observedPod = async (
     incarnation: metadata.labels?.[LABELS.incarnation] ?? '',
     deleting,
     phase: podPhase(pod),
+    ...observedFate(ctx, pod),
     node,
     host,
     zone: node === undefined ? undefined : readZone(ctx.caches.nodes.get('', node)),

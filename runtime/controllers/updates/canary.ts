@@ -4,6 +4,7 @@ import { classify } from '../../core/cluster/state.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { imageCheckPod } from '../../core/pods/image-check-pod.ts';
 import { isRejection, resources } from '../../ports/kube.ts';
+import { clusterKey } from '../context.ts';
 import { clearRequestAnnotation } from '../members/requests.ts';
 import { createIfAbsent, DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
 
@@ -12,6 +13,7 @@ export const checkImage = async (stepCtx: StepContext, step: StepOf<'CheckImage'
   const { rollout, occupied } = decision.clusterState;
   const { namespace } = observed;
   const slots = occupied.filter(({ member }) => step.members.includes(member.name));
+  ctx.state.imageCheckedAt.set(clusterKey({ namespace, name: observed.cluster }), observed.now);
   await Promise.all(
     slots.map(async ({ member, pod }) => {
       const stored = ctx.caches.members.get(namespace, member.name);
@@ -32,13 +34,13 @@ export const checkImage = async (stepCtx: StepContext, step: StepOf<'CheckImage'
 
 export const recordTrial = async (
   stepCtx: StepContext,
-  { trial, askedBy }: StepOf<'RecordTrial'>,
+  { field, trial, askedBy }: StepOf<'RecordTrial'>,
 ): Promise<Outcome> => {
   const { observed } = stepCtx;
   if (observed.quorum === undefined) return DONE;
   if (askedBy !== undefined) await clearRequestAnnotation(stepCtx, askedBy, 'retry');
   // The record changes the members' settings, and with them the conditions in the same write.
-  const quorum = { ...observed.quorum, status: omitUndefined({ ...observed.quorum.status, trial }) };
-  await patchQuorumStatus(stepCtx, { trial }, classify({ ...observed, quorum }));
+  const quorum = { ...observed.quorum, status: omitUndefined({ ...observed.quorum.status, [field]: trial }) };
+  await patchQuorumStatus(stepCtx, { [field]: trial }, classify({ ...observed, quorum }));
   return DONE;
 };

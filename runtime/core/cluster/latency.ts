@@ -144,6 +144,10 @@ export const addLatencies = (latencies: Latencies, samples: readonly LatencySamp
   return { since: latencies.since, last, lastOfNetwork, trends };
 };
 
+/** Whether the member's last window was slow and so recent that the next ones may yet confirm it. */
+export const mayTurnOutSlow = ({ trends }: Latencies, pod: string, now: Instant): boolean =>
+  Object.values(trends[pod] ?? {}).some(({ slow, at }) => slow !== undefined && now - at < PROBATION_MS);
+
 const confirmed = (trend: Trend | undefined): Slowness | undefined =>
   trend !== undefined && trend.streak >= WINDOWS ? trend.slow : undefined;
 

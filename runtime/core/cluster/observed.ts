@@ -148,6 +148,10 @@ export type ObservedPod = {
   readonly incarnation: string;
   readonly deleting: boolean;
   readonly phase: 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown';
+  /** Why the kubelet has rejected or evicted the Pod, as opposed to its containers exiting by themselves. */
+  readonly endedBecause?: string | undefined;
+  /** Since when this process has seen the kubelet fail to pull or create one of its containers. */
+  readonly failingSince?: Instant | undefined;
   readonly node: string | undefined;
   /** The state of that node. Absent if the Pod has no node or its state is not known. */
   readonly host?: ObservedNode | undefined;
@@ -279,7 +283,10 @@ export type ObservedImageCheck = {
   readonly member: string;
   /** Undefined if the API server has recently rejected the Pod. */
   readonly pod:
-    | Pick<ObservedPod, 'name' | 'uid' | 'phase' | 'createdAt' | 'restartHash' | 'node' | 'container'>
+    | Pick<
+        ObservedPod,
+        'name' | 'uid' | 'createdAt' | 'restartHash' | 'node' | 'container' | 'failingSince' | 'endedBecause'
+      >
     | undefined;
 };
 
@@ -569,6 +576,8 @@ export type Observed = {
   };
   /** Sorted by member. Absent in simulations, which check no image. */
   readonly imageChecks?: readonly ObservedImageCheck[] | undefined;
+  /** When this process last began an image check. */
+  readonly imageCheckedAt?: Instant | undefined;
   /** By revision, why the API server has just rejected a dry run of a member's Pod. Only tried before such a Pod is needed. */
   readonly rejected?: { readonly current?: PodRejection; readonly update?: PodRejection };
   /** Absent unless the spec or the current revision uses JWTs. */

@@ -6,6 +6,7 @@
 import { hasPeerURL, incarnationName, seedPodNameFor } from '../../../api/names.ts';
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { assignRevisions } from '../rollout/state/assignment.ts';
+import { findMetadataChange, type MetadataChange } from '../rollout/state/metadata-change.ts';
 import type { Rollout } from '../rollout/state/rollout.ts';
 import { findRollout } from '../rollout/state/rollout.ts';
 import type { Fact } from './fact.ts';
@@ -66,6 +67,8 @@ export type ClusterState = {
   readonly trust: Trust;
   /** Undefined if the spec needs no other Pods than the current revision, or if none has been recorded yet. */
   readonly rollout: Rollout | undefined;
+  /** Undefined unless the Pods' labels or annotations have changed. */
+  readonly metadataChange?: MetadataChange | undefined;
 };
 
 /** The EtcdQuorum, which holds the controller's records, exists. */
@@ -417,6 +420,7 @@ export const classify = (gathered: Observed): ClusterState => {
     leaderID: resolveLeader(slots, observed, clusterID),
     trust: buildTrust(observed),
     rollout,
+    metadataChange: findMetadataChange(observed, asWritten),
   };
 };
 

@@ -10,7 +10,7 @@ import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts'
 import type { Reason } from '../../../api/reasons.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
 import type { EtcdAlarm } from '../../ports/etcd.ts';
-import type { Trial } from '../rollout/state/rollout.ts';
+import type { Trial } from '../rollout/state/experiment.ts';
 import type { StoredSource } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { Instant } from './fact.ts';
@@ -306,6 +306,8 @@ export type Step =
   | {
       readonly do: 'RecordTrial';
       readonly why: string;
+      /** The status field that gets the record. */
+      readonly field: 'trial' | 'metadataTrial';
       readonly trial: Trial | undefined;
       /** Set if the trial has failed. */
       readonly reason?: Reason;

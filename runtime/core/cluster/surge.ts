@@ -3,6 +3,7 @@
  * up the number of voters while others are replaced. See docs/design/rollouts.md#replacing-a-serving-member.
  */
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
+import { failureOf } from '../rollout/state/rollout.ts';
 import type { ClusterState, Slot } from './state.ts';
 
 export type Surge = NonNullable<EtcdQuorumStatus['surge']>;
@@ -36,7 +37,7 @@ export const hasNodeForMember = ({ observed }: ClusterState): boolean =>
 
 /** Whether a member is removed before its successor joins if there is no room for a stand-in. */
 export const mayRemoveFirst = (s: ClusterState, { purpose }: Pick<Surge, 'purpose'>): boolean =>
-  (purpose === 'Deletion' || (purpose === 'Rollout' && (hasNodeForMember(s) || s.rollout?.state === 'RolledBack'))) &&
+  (purpose === 'Deletion' || (purpose === 'Rollout' && (hasNodeForMember(s) || failureOf(s.rollout) !== undefined))) &&
   (s.quorum?.spec.replicas ?? 0) > 1 &&
   // The new storage class may be what the stand-in failed on, in which case the successor would fail too.
   s.quorum?.spec.replaceVolumes !== true;

@@ -3,7 +3,7 @@ import { NOTHING } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { type ClusterState, type Listed, majority, type Slot, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { metadataRecord } from '../pods/template-metadata.ts';
+import { metadataRecord } from '../rollout/state/template-metadata.ts';
 
 const lowerOnly = (step: Step | undefined, { observed }: ClusterState): Step | undefined =>
   step?.do === 'SetBudget' && (step.minAvailable ?? 0) < (observed.budget?.minAvailable ?? 0) ? step : undefined;

@@ -13,9 +13,10 @@ import { isVerifiedStart } from './member-predicates.ts';
 export type PodProblem = { readonly reason: Reason; readonly message: string; readonly details?: MemberDetails };
 
 /**
- * Time allowed for the kubelet to set up a Pod's volume, network and image. Moving a cloud disk can take two minutes.
+ * Time allowed for the kubelet to set up a Pod's volume, network and image. Kubernetes waits six minutes before it
+ * detaches a volume from its previous node by force.
  */
-const POD_SETUP_TIMEOUT_MS = 180_000;
+export const POD_SETUP_TIMEOUT_MS = 480_000;
 
 /** Time allowed for a container other than etcd to become ready. */
 const SIDECAR_READY_TIMEOUT_MS = 120_000;
@@ -23,25 +24,35 @@ const SIDECAR_READY_TIMEOUT_MS = 120_000;
 export const withoutReplacement = (message: string, shorter: string): MemberDetails =>
   shorter === message ? {} : { messageWithoutReplacement: truncateMessage(shorter) };
 
-const IMAGE_REASONS = new Set([
-  'ErrImagePull',
-  'ImagePullBackOff',
-  'InvalidImageName',
-  'ErrImageNeverPull',
-  'ErrImageInspect',
+/** The kubelet tries again after 10, 30 and 70 seconds, and reports the last error for as long as the next pull takes. */
+const PULL = { reason: 'ImagePullFailed', lastsAfterMs: 90_000 } as const;
+/** These do not depend on a registry. */
+const IMAGE = { reason: 'ImagePullFailed', lastsAfterMs: 20_000 } as const;
+const CREATE = { reason: 'ContainerNotCreated', lastsAfterMs: 20_000 } as const;
+
+/** The reasons with which the kubelet and CRI-O keep a container waiting, and how long they take to pass if they do. */
+const CREATION_ERRORS = new Map<string | undefined, typeof PULL | typeof IMAGE | typeof CREATE>([
+  ['ErrImagePull', PULL],
+  ['ImagePullBackOff', PULL],
+  ['RegistryUnavailable', PULL],
+  ['SignatureValidationFailed', PULL],
+  ['ImageInspectError', PULL],
+  ['InvalidImageName', IMAGE],
+  ['ErrImageNeverPull', IMAGE],
+  ['CreateContainerConfigError', CREATE],
+  ['CreateContainerError', CREATE],
+  ['RunContainerError', CREATE],
 ]);
-const CREATE_REASONS = new Set(['CreateContainerConfigError', 'CreateContainerError', 'RunContainerError']);
 
 /** Why the kubelet cannot pull the container's image or create it. */
-export const creationProblem = ({
-  waitingReason = '',
-  waitingMessage: message = waitingReason,
-}: ObservedContainer): PodProblem | undefined =>
-  IMAGE_REASONS.has(waitingReason)
-    ? { reason: 'ImagePullFailed', message }
-    : CREATE_REASONS.has(waitingReason)
-      ? { reason: 'ContainerNotCreated', message }
-      : undefined;
+export const creationProblem = ({ waitingReason, waitingMessage }: ObservedContainer): PodProblem | undefined => {
+  const reason = CREATION_ERRORS.get(waitingReason)?.reason;
+  return reason && { reason, message: waitingMessage ?? waitingReason ?? '' };
+};
+
+/** Whether waiting is unlikely to help a container that has failed for this long. True if it has no such problem. */
+export const isLastingCreationProblem = ({ waitingReason }: ObservedContainer, failingForMs: number): boolean =>
+  failingForMs >= (CREATION_ERRORS.get(waitingReason)?.lastsAfterMs ?? 0);
 
 const describeMemoryLimit = ({ member }: Slot): string => {
   const limit = etcdContainer(member.spec)?.resources?.limits?.memory;

@@ -6,8 +6,11 @@ import type { ObservedContainer, ObservedPod } from '../cluster/observed.ts';
  * means at least three consecutive failed starts. The restart count is less reliable because it includes old restarts.
  */
 const CRASH_LOOP_BACK_OFF_S = 40;
-/** Fallback if the kubelet's message does not have the expected format. */
+/** For a kubelet that caps its back-off below that, or whose message has another format. */
 const CRASH_LOOP_RESTARTS = 5;
+/** A cap of 10 or 20 s looks like the first failures after old restarts, so it takes many more. */
+const EARLY_BACK_OFFS_S = [10, 20];
+const MANY_RESTARTS = 100;
 
 const backOffSeconds = (message: string): number | undefined => {
   const found = /^back-off (?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)? restarting/.exec(message);
@@ -18,8 +21,9 @@ const backOffSeconds = (message: string): number | undefined => {
 
 export const isFailing = ({ state, waitingReason, waitingMessage, restarts, lastExit }: ObservedContainer): boolean => {
   if (state !== 'waiting' || waitingReason !== 'CrashLoopBackOff' || lastExit === undefined) return false;
-  const seconds = backOffSeconds(waitingMessage ?? '');
-  return seconds === undefined ? restarts >= CRASH_LOOP_RESTARTS : seconds >= CRASH_LOOP_BACK_OFF_S;
+  const seconds = backOffSeconds(waitingMessage ?? '') ?? 0;
+  const enough = EARLY_BACK_OFFS_S.includes(seconds) ? MANY_RESTARTS : CRASH_LOOP_RESTARTS;
+  return seconds >= CRASH_LOOP_BACK_OFF_S || restarts >= enough;
 };
 
 /**

@@ -3,7 +3,15 @@
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { helperPod } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
-import { ANNOTATIONS, API_VERSION, CONTAINER, IMAGE_CHECK_ROLE, LABELS, withNameSuffix } from '../../../api/names.ts';
+import {
+  ANNOTATIONS,
+  API_VERSION,
+  CONTAINER,
+  EVICTION_ANNOTATIONS,
+  IMAGE_CHECK_ROLE,
+  LABELS,
+  withNameSuffix,
+} from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedMember } from '../cluster/observed.ts';
 import { etcdContainer } from '../rollout/state/revision.ts';
@@ -25,7 +33,7 @@ export const imageCheckPod = (
   const { metadata, spec } = helperPod(wanted, {
     // The controller watches only Pods that have the member label. Its empty value selects no member.
     labels: { [LABELS.member]: '', [LABELS.role]: IMAGE_CHECK_ROLE },
-    annotations: { [ANNOTATIONS.restart]: restartHash },
+    annotations: { [ANNOTATIONS.restart]: restartHash, [EVICTION_ANNOTATIONS.safeToEvict]: 'true' },
     spec: {
       nodeName,
       ...omitUndefined({ imagePullSecrets, serviceAccountName }),
@@ -40,7 +48,8 @@ export const imageCheckPod = (
       ],
     },
   });
-  const ownerReferences = [{ apiVersion: API_VERSION, kind: 'EtcdMember', name, uid }];
+  // `kubectl drain` refuses to evict a Pod without a controller.
+  const ownerReferences = [{ apiVersion: API_VERSION, kind: 'EtcdMember', name, uid, controller: true }];
   return {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -24,8 +24,8 @@ import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedSigningKeys } from '../cluster/observed.ts';
 import type { Trust } from '../cluster/trust.ts';
 import { volumeRecord } from '../cluster/volume-record.ts';
+import { metadataRecord } from '../rollout/state/template-metadata.ts';
 import { mountSigningKeyCopy } from './signing-key.ts';
-import { metadataRecord } from './template-metadata.ts';
 
 export type Incarnation = {
   readonly namespace: string;

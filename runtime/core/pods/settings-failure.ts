@@ -2,7 +2,7 @@
 import type { Reason } from '../../../api/reasons.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
-import { containerProblem, type PodProblem } from './container-problems.ts';
+import { containerProblem, isLastingCreationProblem, type PodProblem } from './container-problems.ts';
 import { isFailing } from './crash-loop.ts';
 import { isTerminal } from './member-predicates.ts';
 
@@ -13,8 +13,6 @@ export type SettingsFailure = PodProblem & { readonly isLasting: boolean };
 export const NEW_NODE_TIMEOUT_MS = 300_000;
 /** No new node helps a member whose volume is on one node, but the scheduler may still be preempting other Pods. */
 const OWN_NODE_TIMEOUT_MS = 60_000;
-/** The kubelet tries to pull an image twice within this time. */
-export const PULL_TIMEOUT_MS = 20_000;
 
 const EXIT_REASONS: readonly Reason[] = ['OutOfMemory', 'OptionsRefused', 'VersionUnsupported', 'CrashLooping'];
 const SETUP_REASONS: readonly Reason[] = ['ImagePullFailed', 'ContainerNotCreated', 'OtherContainerFails'];
@@ -49,8 +47,15 @@ export const settingsFailure = (s: ClusterState, slot: Slot): SettingsFailure | 
   if (pod.node === undefined && pod.unschedulable !== undefined) return schedulingFailure(s, slot, pod);
   const problem = containerProblem(s, slot, pod, (volume?.memberID ?? member.status.memberID) === undefined);
   if (problem === undefined) return undefined;
-  if (SETUP_REASONS.includes(problem.reason))
-    return { ...problem, isLasting: s.observed.now - (pod.scheduledAt ?? pod.createdAt) >= PULL_TIMEOUT_MS };
+  if (SETUP_REASONS.includes(problem.reason)) {
+    // The kubelet pulls only after the volumes are mounted, so the age of the Pod says little.
+    const failingForMs = s.observed.now - (pod.failingSince ?? pod.scheduledAt ?? pod.createdAt);
+    const containers = [pod.container, pod.unreadyOther ?? pod.container];
+    return {
+      ...problem,
+      isLasting: containers.every((container) => isLastingCreationProblem(container, failingForMs)),
+    };
+  }
   // The kubelet restarts a container at once after a single exit.
   const isRepeated = pod.container.waitingReason === 'CrashLoopBackOff' || pod.container.restarts > 0;
   return EXIT_REASONS.includes(problem.reason) && isRepeated

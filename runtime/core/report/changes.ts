@@ -12,6 +12,7 @@ import type { Instant } from '../cluster/fact.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName } from '../cluster/steps.ts';
 import type { Decision } from '../plan.ts';
+import { failureOf } from '../rollout/state/rollout.ts';
 
 export type ChangeTarget = { readonly member: string; readonly incarnation: string | undefined };
 
@@ -162,7 +163,7 @@ export const observedOutcome = ({ kind, targets, since }: Change, s: ClusterStat
     return s.slots.every(({ member }) => member.pods.length === 0) ? 'stopped' : undefined;
   }
   if (replicas === 0) return 'abandoned';
-  const { member: failed, time = '' } = s.rollout?.state === 'RolledBack' ? s.rollout.failure : {};
+  const { member: failed, time = '' } = failureOf(s.rollout) ?? {};
   if (Date.parse(time) > since && targets.some(({ member }) => member === failed)) return 'abandoned';
   const present = targets.flatMap(({ member, incarnation }) => {
     const slot = s.occupied.find((slot) => slot.member.name === member && slot.incarnation === incarnation);

@@ -5,7 +5,7 @@ import { equalJson } from '../../../api/util/equal-json.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
 import { etcdContainer, isOutdated, otherContainers, runsRevision } from '../rollout/state/revision.ts';
-import type { Rollout } from '../rollout/state/rollout.ts';
+import { isHalted, type Rollout } from '../rollout/state/rollout.ts';
 import { type Cause, type StatusInput, summarizeProblems } from './status-input.ts';
 
 const POD_FIELDS = [
@@ -36,12 +36,18 @@ const changedFields = ({ current, update }: Rollout): string => {
 };
 
 /** The change that was given up. */
-export const failedChange = ({ rollout }: ClusterState): Cause | undefined => {
-  if (rollout?.state !== 'RolledBack') return undefined;
-  const { member, reason, message } = rollout.failure;
+export const failedChange = ({ rollout, metadataChange }: ClusterState): Cause | undefined => {
+  const isRollout = rollout?.state === 'RolledBack';
+  const failure = isRollout ? rollout.failure : metadataChange?.trial.failure;
+  if (failure === undefined) return undefined;
+  const { member, reason, message } = failure;
+  const fields = isRollout ? changedFields(rollout) : 'spec.podMetadata or spec.additionalMetadata';
+  // Credentials that have expired show only with the next image.
+  const usesCredentials = reason === 'ImagePullFailed' && rollout?.update.spec.template.spec.imagePullSecrets?.length;
+  const hint = usesCredentials ? '; also check the Secrets in spec.imagePullSecrets' : '';
   return {
     reason: 'RolloutFailed',
-    message: `the change of ${changedFields(rollout)} failed on ${member} with ${reason}, so the members keep their previous settings: ${message}`,
+    message: `the change of ${fields} failed on ${member} with ${reason}, so the members keep their previous settings: ${message}${hint}`,
     details: { members: [member] },
   };
 };
@@ -53,8 +59,7 @@ export const failingMembers = ({ s, problems }: StatusInput): Cause | undefined 
     const slot = s.occupied.find(({ member }) => member.name === name);
     const isAboutToChange =
       slot !== undefined &&
-      (isOutdated(slot) ||
-        (s.rollout !== undefined && s.rollout.state !== 'Blocked' && !runsRevision(slot, s.rollout.update)));
+      (isOutdated(slot) || (s.rollout !== undefined && !isHalted(s.rollout) && !runsRevision(slot, s.rollout.update)));
     const failure = slot === undefined || isAboutToChange ? undefined : settingsFailure(s, slot);
     // A crash-looping container runs for a moment now and then, which must not reset the condition.
     return failure?.reason === report.reason && (failure.isLasting || before?.reason === failure.reason);

@@ -14,7 +14,7 @@ import { isTerminal } from '../pods/member-predicates.ts';
 import { NEW_NODE_TIMEOUT_MS } from '../pods/settings-failure.ts';
 import { hasOutdatedTrust } from '../rollout/restarts.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
-import { isHalted } from '../rollout/state/rollout.ts';
+import { failureOf, isHalted, soaksUntil } from '../rollout/state/rollout.ts';
 import { desiredSize, hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
 
 type Phase = NonNullable<EtcdQuorumStatus['phase']>;
@@ -92,7 +92,7 @@ export const waitsForNewNode = (s: ClusterState, slot: Slot): boolean => {
   if (kind === 'AddMember' && target === slot.member.name) return !isRegainingMembers(s);
   const before = previousPhase(s);
   if (s.clusterID === undefined || before === 'Bootstrapping' || before === 'Resuming') return true;
-  return before === 'Updating' && s.occupied.length > 1 && s.rollout?.state !== 'RolledBack';
+  return before === 'Updating' && s.occupied.length > 1 && failureOf(s.rollout) === undefined;
 };
 
 /**
@@ -140,7 +140,8 @@ const phaseOfCurrentChange = (s: ClusterState): Phase => {
     return 'Restoring';
   // In-memory members are updated by replacement, so members leave and join.
   const isReplacing = operation !== undefined || missing > 0;
-  if (s.occupied.some((slot) => needsRestart(s, slot))) return 'Updating';
+  const isWatching = soaksUntil(s.rollout) !== undefined || s.rollout?.state === 'Comparing';
+  if (isWatching || s.occupied.some((slot) => needsRestart(s, slot))) return 'Updating';
   if (before === 'Updating' && s.quorum?.spec.medium === 'Memory' && isReplacing) return 'Updating';
   if (isJoining || activeSurge(s) !== undefined) return 'Growing';
   return operation?.kind === 'RemoveMember' || missing < 0 ? 'Shrinking' : 'Running';

@@ -57,6 +57,7 @@ const FIELDS = {
   leader: DETAIL,
   learners: DETAIL,
   members: DETAIL,
+  metadataTrial: DETAIL,
   servedSettings: DETAIL,
   smallestVolumeSize: DETAIL,
   takingOver: DETAIL,

@@ -15,7 +15,7 @@ import { expiredInUse } from '../cluster/trust.ts';
 import { findSearchProblem, isCheckingVolumes } from '../lineage/compare-volumes.ts';
 import { hasOutdatedTrust } from '../rollout/restarts.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
-import { isHalted } from '../rollout/state/rollout.ts';
+import { isHalted, soaksUntil } from '../rollout/state/rollout.ts';
 import { waitForFirstSnapshot } from '../takeover/first-snapshot.ts';
 import { oldMemberProblem } from '../takeover/report.ts';
 import {
@@ -188,9 +188,10 @@ const rolloutProgress = (s: ClusterState): Cause => {
   // In-memory members leave and join during their rollout.
   const size = quorum?.spec.medium === 'Memory' ? quorum.spec.replicas : occupied.length;
   const what = isUpgrade ? `etcd ${version}` : 'the current spec';
+  const isLastWait = occupied.every(isDone) && soaksUntil(s.rollout) !== undefined;
   return {
     reason: 'RollingOut',
-    message: `${Math.min(size, occupied.filter(isDone).length)} of ${size} members run ${what}${describeFallback(s)}`,
+    message: `${Math.min(size, occupied.filter(isDone).length)} of ${size} members run ${what}${isLastWait ? ', which has to stay healthy for a while' : describeFallback(s)}`,
   };
 };
 
@@ -295,6 +296,7 @@ export const evaluateProgress = (input: StatusInput): Progress => {
     s.quorum?.status.operation === undefined &&
     countOutdated(s) === 0 &&
     !isHalted(s.rollout) &&
+    soaksUntil(s.rollout) === undefined &&
     !holds.some(({ isUnapplied }) => isUnapplied) &&
     moveProgress(input) === undefined &&
     volumesToReplace(s).length === 0 &&

@@ -3,7 +3,7 @@
  * record, and the ordinary rules then start, restart or replace the members.
  */
 
-import { CHANGES, wait } from '../cluster/hold.ts';
+import { CHANGES } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
@@ -12,28 +12,35 @@ import { isRegainingMembers } from '../members/regaining.ts';
 import { canUseStandIn } from '../members/stand-in.ts';
 import { checkMemberSpecs } from '../pods/member-predicates.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
+import { lingeringProblems } from './harm.ts';
+import { currentTrial } from './record.ts';
 import { runsRevision } from './state/revision.ts';
 import type { Canary, Rollout } from './state/rollout.ts';
-import { canaryState, isUnderWay, soaksUntil } from './state/rollout.ts';
+import { canaryState, isUnderWay } from './state/rollout.ts';
 
 /** How long a running member must have been out of service before the update revision may be meant to repair it. */
 const DOWN_AFTER_MS = 60_000;
 
-const recordCanaries = ({ update }: Rollout, canaries: readonly Canary[], why: string): StepOf<'RecordTrial'> => ({
-  do: 'RecordTrial',
-  why,
-  trial: { restartHash: update.restartHash, members: [...canaries] },
-});
+const recordCanaries = (
+  s: ClusterState,
+  rollout: Rollout,
+  canaries: readonly Canary[],
+  why: string,
+): StepOf<'RecordTrial'> => {
+  const problems = rollout.state === 'Pending' ? lingeringProblems(s) : [];
+  const before = problems.length === 0 ? {} : { problemsBefore: [...problems] };
+  return {
+    do: 'RecordTrial',
+    why,
+    field: 'trial',
+    trial: { ...currentTrial(s, rollout), ...before, members: [...canaries] },
+  };
+};
 
-/** What has to happen before a rollout stops this member, or undefined if it may stop now. */
-export const beforeRestart = (s: ClusterState, slot: Slot): Step | undefined => {
+/** Records the member as a canary before it is restarted or resized, unless that has been done or is not needed. */
+export const beforeUpdate = (s: ClusterState, slot: Slot): Step | undefined => {
   const { rollout } = s;
   if (rollout === undefined || slot.member.restartHash !== rollout.update.restartHash) return undefined;
-  const until = soaksUntil(rollout);
-  if (until !== undefined) {
-    const message = 'the first member has to keep serving with the new settings before the next one restarts';
-    return wait('RollingOut', message, until - s.observed.now);
-  }
   const isPromoted = rollout.state === 'Promoted';
   // While one of two members restarts, the other does not serve, and the state falls back to Canary.
   if (!isUnderWay(rollout) || (isPromoted && s.occupied.length > 2)) return undefined;
@@ -43,7 +50,7 @@ export const beforeRestart = (s: ClusterState, slot: Slot): Step | undefined => 
   const { name } = slot.member;
   const canary = { name, was: slot.serving ? 'Serving' : 'Failing' } as const;
   const why = `${name} gets the new settings ${isPromoted ? 'next' : 'first'}`;
-  return checkMemberSpecs([slot]) ?? { ...recordCanaries(rollout, [canary], why), starts: name };
+  return checkMemberSpecs([slot]) ?? { ...recordCanaries(s, rollout, [canary], why), starts: name };
 };
 
 /** The recorded canaries, except those that still or again serve with the current revision, which can be chosen anew. */
@@ -63,7 +70,7 @@ const triedMembers = (s: ClusterState, rollout: Rollout): readonly Slot[] => {
 const addCanaries = (s: ClusterState, rollout: Rollout, slots: readonly Slot[], was: Canary['was'], why: string) => {
   const names = slots.map(({ member }) => member.name);
   const kept = remainingCanaries(s, rollout).filter(({ name }) => !names.includes(name));
-  return recordCanaries(rollout, [...kept, ...names.map((name) => ({ name, was }))], `${names.join(', ')} ${why}`);
+  return recordCanaries(s, rollout, [...kept, ...names.map((name) => ({ name, was }))], `${names.join(', ')} ${why}`);
 };
 
 const isLongDown = (s: ClusterState, { member, pod, serving }: Slot): boolean => {
@@ -94,7 +101,7 @@ const dropRecovered: Choice = (s, rollout) => {
       slot.serving && runsRevision(slot, rollout.current) && (canaryState(rollout, slot) ?? 'Serving') !== 'Serving',
   );
   const why = `${recovered?.member.name} serves with the previous settings`;
-  return recovered && recordCanaries(rollout, remainingCanaries(s, rollout), why);
+  return recovered && recordCanaries(s, rollout, remainingCanaries(s, rollout), why);
 };
 
 /** All members that the current revision keeps down get the update revision at once, since they have nothing to lose. */
@@ -122,7 +129,7 @@ const chooseDown: Choice = (s, rollout) => {
  * Whether the member that is being added should be the canary, which costs no vote. A cluster that has lost a member
  * needs it back first, and so does one whose member has left without a stand-in if no node can take the new Pod.
  */
-const mayJoinAsCanary = (s: Bootstrapped, { canaries, current, update }: Rollout, slot: Slot): boolean => {
+const mayJoinAsCanary = (s: Bootstrapped, { trial, current, update }: Rollout, slot: Slot): boolean => {
   const { operation, surge } = s.quorum.status;
   if (operation?.kind !== 'AddMember' || operation.target !== slot.member.name || slot.pod !== undefined) return false;
   // A leader without TLS could not send it a snapshot. In-memory members have no other way to get new settings.
@@ -130,7 +137,7 @@ const mayJoinAsCanary = (s: Bootstrapped, { canaries, current, update }: Rollout
   if (addsPeerTls && !slot.wantsMemoryStorage) return false;
   if (surge !== undefined) return surge.noRoom === undefined || hasNodeForMember(s);
   // During an alarm, a rollout replaces an in-memory member without a stand-in.
-  const isSuccessor = canaries.some(({ name }) => !s.occupied.some((other) => other.member.name === name));
+  const isSuccessor = trial.members.some(({ name }) => !s.occupied.some((other) => other.member.name === name));
   return (isSuccessor && !canUseStandIn(s)) || !isRegainingMembers(s);
 };
 

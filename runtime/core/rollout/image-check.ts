@@ -3,79 +3,130 @@ import { wait } from '../cluster/hold.ts';
 import type { ObservedImageCheck } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
-import { creationProblem, type PodProblem } from '../pods/container-problems.ts';
-import { PULL_TIMEOUT_MS } from '../pods/settings-failure.ts';
+import type { Step } from '../cluster/steps.ts';
+import { creationProblem, isLastingCreationProblem, POD_SETUP_TIMEOUT_MS } from '../pods/container-problems.ts';
+import { hasAttemptsLeft } from './blame.ts';
+import type { Harm } from './harm.ts';
 import { rolloutRefusal } from './restarts.ts';
-import { recordFailure } from './rollback.ts';
+import { buildFailure, recordFailure, tryAgain } from './rollback.ts';
 import { etcdContainer, runsRevision } from './state/revision.ts';
-import type { Rollout } from './state/rollout.ts';
+import type { Failure, Rollout } from './state/rollout.ts';
 
 /** No watch reports these Pods, and an image that is already on the node is checked within seconds. */
 const FAST_POLL_WINDOW_MS = 10_000;
 const FAST_POLL_MS = 200;
-const CHECK_TIMEOUT_MS = 300_000;
+/** A check that has failed is repeated this long after its last start, for at most {@link REPEAT_TIMEOUT_MS}. */
+const REPEAT_AFTER_MS = 120_000;
+const REPEAT_TIMEOUT_MS = 45_000;
 const MAX_OUTPUT_LENGTH = 200;
+
+type Checks = readonly ObservedImageCheck[];
+type CheckPod = NonNullable<ObservedImageCheck['pod']>;
 
 const imageOf = ({ spec }: Rollout['update']): string | undefined => etcdContainer(spec)?.image;
 
-/** A check that has failed stays, so that the rollout starts by itself once the kubelet can pull the image. */
+/** Whether the rollout may start again by itself once the nodes can run the image. */
+const waitsForImage = ({ trial }: Rollout, { inImageCheck, reason }: Failure): boolean =>
+  inImageCheck === true || (reason === 'ImagePullFailed' && hasAttemptsLeft(trial));
+
 const needsCheck = (s: Listed, rollout: Rollout): boolean =>
-  rollout.state !== 'Irreversible' &&
   imageOf(rollout.update) !== imageOf(rollout.current) &&
-  (rollout.state === 'RolledBack' ? rollout.failure.inImageCheck === true : rollout.canaries.length === 0) &&
+  (rollout.state === 'RolledBack' ? waitsForImage(rollout, rollout.failure) : rollout.state === 'Pending') &&
   !s.occupied.some((slot) => runsRevision(slot, rollout.update));
 
-/** A Pod that was rejected, by the API server or by a full node, says nothing about the image and counts as passed. */
-const outcomeOf = ({ observed: { now } }: Listed, { pod }: ObservedImageCheck): 'passed' | 'running' | PodProblem => {
-  if (pod === undefined) return 'passed';
-  const { container, node, createdAt, phase } = pod;
+/** A Pod that the API server or its node has rejected, or that was evicted, says nothing about the image. */
+const isSkipped = ({ pod }: ObservedImageCheck): boolean => pod === undefined || pod.endedBecause !== undefined;
+
+const hasPassed = ({ pod }: ObservedImageCheck): boolean => pod?.container.lastExit?.code === 0;
+
+const failureOfCheck = ({ observed: { now } }: Listed, pod: CheckPod): Harm | undefined => {
+  const { container, node, createdAt } = pod;
   const { code, reason, message } = container.lastExit ?? {};
-  if (code === 0) return 'passed';
   if (code !== undefined) {
     const output = (message?.trim() || reason)?.slice(-MAX_OUTPUT_LENGTH);
     return { reason: 'CrashLooping', message: `"etcd --version" exited with code ${code} on node ${node}: ${output}` };
   }
-  if (phase === 'Failed') return 'passed';
   const problem = creationProblem(container);
-  if (problem !== undefined && now - createdAt >= PULL_TIMEOUT_MS)
-    return { ...problem, message: `node ${node}: ${problem.message}` };
-  return now - createdAt < CHECK_TIMEOUT_MS
-    ? 'running'
-    : { reason: 'ContainerNotCreated', message: `Pod ${pod.name} has not started within five minutes; see its Events` };
+  if (problem !== undefined) {
+    const isUncertain = !isLastingCreationProblem(container, now - (pod.failingSince ?? createdAt));
+    return { ...problem, message: `node ${node}: ${problem.message}`, isUncertain };
+  }
+  const minutes = POD_SETUP_TIMEOUT_MS / 60_000;
+  return now - createdAt < POD_SETUP_TIMEOUT_MS
+    ? undefined
+    : {
+        reason: 'ContainerNotCreated',
+        message: `Pod ${pod.name} has not started within ${minutes} minutes; see its Events`,
+      };
+};
+
+const podsOf = (checks: Checks): readonly CheckPod[] => checks.flatMap(({ pod }) => pod ?? []);
+const unfinished = (checks: Checks): Checks => checks.filter((check) => !isSkipped(check) && !hasPassed(check));
+const deleteChecks = (pods: readonly CheckPod[]): Step => ({ do: 'DeleteHelperPods', pods: pods.map(named) });
+
+const pollDelay = ({ observed }: Listed, checks: Checks): number =>
+  podsOf(checks).some(({ createdAt }) => observed.now - createdAt < FAST_POLL_WINDOW_MS) ? FAST_POLL_MS : RETRY_MS;
+
+/** A pending change may be meant to repair a member that does not serve, and must not wait for a check then. */
+const mayCheck = (s: Listed): boolean =>
+  s.quorum.status.operation === undefined && s.occupied.every(({ serving }) => serving) && !rolloutRefusal(s);
+
+const checkFirst = (s: Listed, rollout: Rollout, checks: Checks): Step | undefined => {
+  const pending = unfinished(checks);
+  const failures = pending.flatMap(({ member, pod }) => {
+    const harm = pod && failureOfCheck(s, pod);
+    return harm === undefined ? [] : [{ member, harm }];
+  });
+  const lasting = failures.find(({ harm }) => harm.isUncertain !== true);
+  if (lasting !== undefined)
+    return recordFailure(rollout, { ...buildFailure(s, lasting.member, lasting.harm), inImageCheck: true });
+  if (!mayCheck(s)) return undefined;
+  const members = s.occupied.map(({ member }) => member.name);
+  const unchecked = members.filter((name) => !checks.some(({ member }) => member === name));
+  if (unchecked.length > 0) return { do: 'CheckImage', members: unchecked };
+  if (pending.length === 0) return undefined;
+  const [failing] = failures;
+  const message = `pulling ${imageOf(rollout.update)} on the members' nodes`;
+  return failing === undefined
+    ? wait('RollingOut', message, pollDelay(s, pending))
+    : {
+        ...wait('RollingOut', `${message} fails, and is tried again: ${failing.harm.reason}`, RETRY_MS),
+        rank: 'progress',
+      };
+};
+
+/** A Pending Pod counts against a quota and can block a drain, so a repeated check ends at its first error. */
+const checkAgain = (s: Listed, rollout: Rollout, failure: Failure, checks: Checks): Step | undefined => {
+  const { now, imageCheckedAt = 0 } = s.observed;
+  const pods = podsOf(checks);
+  if (pods.length === 0) {
+    const isDue = now - Math.max(imageCheckedAt, Date.parse(failure.time)) >= REPEAT_AFTER_MS;
+    return isDue && mayCheck(s)
+      ? { do: 'CheckImage', members: s.occupied.map(({ member }) => member.name) }
+      : undefined;
+  }
+  const pending = podsOf(unfinished(checks));
+  if (pending.length === 0)
+    return checks.some(hasPassed) ? tryAgain(rollout, failure, 'the image check has passed') : deleteChecks(pods);
+  const hasFailed = pending.some((pod) => failureOfCheck(s, pod) || now - pod.createdAt >= REPEAT_TIMEOUT_MS);
+  const message = `checking ${imageOf(rollout.update)} again`;
+  return hasFailed ? deleteChecks(pods) : { ...wait('RollingOut', message, pollDelay(s, checks)), holdsBack: [] };
 };
 
 export const checkImage: Rule<Listed> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
-    const { rollout, observed, occupied } = s;
-    const { imageChecks: checks } = observed;
+    const { rollout } = s;
+    const { imageChecks: checks } = s.observed;
     if (checks === undefined) return undefined;
     const isNeeded = rollout !== undefined && needsCheck(s, rollout);
-    const obsolete = checks.flatMap(({ pod }) =>
-      pod === undefined || (isNeeded && pod.restartHash === rollout.update.restartHash) ? [] : [named(pod)],
+    const obsolete = podsOf(checks).filter(
+      ({ restartHash }) => !isNeeded || restartHash !== rollout.update.restartHash,
     );
-    if (obsolete.length > 0) return { do: 'DeleteHelperPods', pods: obsolete };
-    // A pending change may be meant to repair a member that does not serve, and must not wait then.
-    const isSteady = s.quorum.status.operation === undefined && occupied.every(({ serving }) => serving);
-    if (!isNeeded || !isSteady || rolloutRefusal(s) !== undefined) return undefined;
-    const unchecked = occupied
-      .map(({ member }) => member.name)
-      .filter((name) => !checks.some(({ member }) => member === name));
-    if (unchecked.length > 0) return { do: 'CheckImage', members: unchecked };
-    const outcomes = checks.map((check) => ({ ...check, outcome: outcomeOf(s, check) }));
-    const pending = outcomes.filter(({ outcome }) => outcome !== 'passed');
-    if (rollout.state === 'RolledBack')
-      return pending.length > 0
-        ? undefined
-        : { do: 'RecordTrial', why: 'the image check has passed', trial: undefined };
-    for (const { member, outcome } of pending)
-      if (typeof outcome !== 'string') return recordFailure(s, rollout, { ...outcome, member, inImageCheck: true });
-    if (pending.length === 0) return undefined;
-    const isRecent = pending.some(({ pod }) => observed.now - (pod?.createdAt ?? 0) < FAST_POLL_WINDOW_MS);
-    return wait(
-      'RollingOut',
-      `pulling ${imageOf(rollout.update)} on the members' nodes`,
-      isRecent ? FAST_POLL_MS : RETRY_MS,
-    );
+    if (obsolete.length > 0) return deleteChecks(obsolete);
+    if (!isNeeded) return undefined;
+    return rollout.state === 'RolledBack'
+      ? checkAgain(s, rollout, rollout.failure, checks)
+      : checkFirst(s, rollout, checks);
   },
 };

@@ -7,17 +7,35 @@ import type { ServedSettings } from '../../../api/served-settings.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedMember, ObservedPod } from '../cluster/observed.ts';
-import type { ClusterState } from '../cluster/state.ts';
-import { metadataRecord } from '../pods/template-metadata.ts';
+import type { ClusterState, Slot } from '../cluster/state.ts';
+import { couldServe } from './harm.ts';
+import { repairsOutage } from './restarts.ts';
+import { type Experiment, findWatched, type Trial } from './state/experiment.ts';
 import { unusedTls } from './state/inputs.ts';
+import { isCreatedWithUpdate } from './state/metadata-change.ts';
 import { runsRevision } from './state/revision.ts';
-import { isHalted, soaksUntil } from './state/rollout.ts';
+import type { Rollout } from './state/rollout.ts';
+import { failureOf, isHalted, soaksUntil } from './state/rollout.ts';
+import { beginSoak, isWatched } from './state/soak.ts';
+import { metadataRecord } from './state/template-metadata.ts';
 
-type Records = { readonly [Field in 'servedSettings' | 'trial' | 'pendingTLS']: EtcdQuorumStatus[Field] | undefined };
+type Records = {
+  readonly [Field in 'servedSettings' | 'trial' | 'metadataTrial' | 'pendingTLS']: EtcdQuorumStatus[Field] | undefined;
+};
 
-const toServedSettings = ({ spec, restartHash, fixedHash }: ObservedMember): ServedSettings => {
+type Served = { readonly [Field in 'metadata' | 'previousMetadata']: ServedSettings[Field] | undefined };
+
+const pickMetadata = ({ metadata, previousMetadata }: Partial<ServedSettings> = {}): Served => ({
+  metadata,
+  previousMetadata,
+});
+
+const toServedSettings = (
+  { spec, restartHash, fixedHash }: ObservedMember,
+  before?: ServedSettings,
+): ServedSettings => {
   const { version, options, derivedQuota, tls, jwt, template } = spec;
-  const optional = omitUndefined({ fixedHash, options, derivedQuota, tls, jwt });
+  const optional = omitUndefined({ fixedHash, options, derivedQuota, tls, jwt, ...pickMetadata(before) });
   return { restartHash, version, pod: template.spec, ...optional } as ServedSettings;
 };
 
@@ -32,47 +50,103 @@ const commonMetadata = (pods: readonly ObservedPod[]): object | undefined => {
   return others.every((other) => equalJson(other, first)) ? first : undefined;
 };
 
+/** New metadata becomes current once its canary has passed, and the previous is kept until a Pod has started with it. */
+const nextMetadata = (
+  { metadataChange: change, occupied }: ClusterState,
+  served: ServedSettings,
+  pods: readonly ObservedPod[],
+): Served => {
+  const { metadata, previousMetadata } = served;
+  const common = (pods.length === 0 ? undefined : commonMetadata(pods)) ?? metadata;
+  if (change === undefined) return { metadata: metadata ?? common, previousMetadata: undefined };
+  if (change.state === 'Promoted') {
+    const hasStarted = occupied.some((slot) => slot.serving && isCreatedWithUpdate(change, slot));
+    const before = equalJson(common, metadata) ? previousMetadata : metadata;
+    return { metadata: common, previousMetadata: hasStarted ? undefined : before };
+  }
+  const { [LABELS.member]: _, ...labels } = change.current.spec.template.metadata.labels ?? {};
+  return {
+    metadata: { annotations: {}, ...change.current.spec.template.metadata, labels },
+    previousMetadata: undefined,
+  };
+};
+
 /** Adds what changes without a new revision hash, as far as the members that have served show it to work. */
-const withInPlaceChanges = ({ observed, occupied }: ClusterState, served: ServedSettings): ServedSettings => {
+const withInPlaceChanges = (s: ClusterState, served: ServedSettings): ServedSettings => {
+  const { observed, occupied } = s;
   const pods = occupied.flatMap((slot) =>
     runsRevision(slot, served) && slot.pod?.verifiedContainer !== undefined ? [slot.pod] : [],
   );
-  const metadata = (pods.length === 0 ? undefined : commonMetadata(pods)) ?? served.metadata;
-  if (metadata === undefined) return served;
+  const metadata = nextMetadata(s, served, pods);
+  if (metadata.metadata === undefined) return served;
   const spec = observed.members.find((member) => !member.deleting && member.restartHash === served.restartHash)?.spec;
   if (spec === undefined) {
     // An earlier release recorded neither field, and its helper Pods had the spec's patches.
     const { helperTemplate } = served.metadata === undefined ? (observed.members[0]?.spec ?? {}) : served;
-    return omitUndefined({ ...served, metadata, helperTemplate }) as ServedSettings;
+    return omitUndefined({ ...served, ...metadata, helperTemplate }) as ServedSettings;
   }
   const isMutual = spec.tls?.client?.mutual === true;
   const hasTls = pods.length > 0 && pods.every(({ trust }) => (trust?.client !== undefined) === isMutual);
   const tls = hasTls ? spec.tls : served.tls;
-  return omitUndefined({ ...served, metadata, tls, helperTemplate: spec.helperTemplate }) as ServedSettings;
+  return omitUndefined({ ...served, ...metadata, tls, helperTemplate: spec.helperTemplate }) as ServedSettings;
 };
 
 /** The revision with which all members serve, if it is not the recorded one. */
 const completedRevision = ({ quorum, occupied, rollout }: ClusterState): ObservedMember | undefined => {
-  if (rollout !== undefined && (rollout.state === 'RolledBack' || soaksUntil(rollout) !== undefined)) return undefined;
+  if (failureOf(rollout) !== undefined || soaksUntil(rollout) !== undefined) return undefined;
   const update = rollout?.update ?? (quorum?.status.servedSettings === undefined ? occupied[0]?.member : undefined);
   const hasServed =
     occupied.length > 0 && occupied.every((slot) => slot.serving && update && runsRevision(slot, update));
   return hasServed ? update : undefined;
 };
 
+/** Watches the first of these members that serves with the update or, in a comparison, the failed member. */
+const withSoak = (s: ClusterState, experiment: Experiment, slots: readonly Slot[], hasPassed: boolean): Trial => {
+  const { soak: recorded, ...trial } = experiment.trial;
+  if (recorded?.passed === true || trial.failure !== undefined) return experiment.trial;
+  const failed = slots.filter(({ member }) => member.name === trial.suspicion?.member);
+  const slot = trial.suspicion ? findWatched(experiment, 'current', failed) : findWatched(experiment, 'update', slots);
+  if (slot === undefined) return trial;
+  const soak = isWatched(recorded, slot) ? recorded : beginSoak(slot, s.observed.now);
+  return { ...trial, soak: hasPassed && !trial.suspicion ? { ...soak, passed: true } : soak };
+};
+
+export const currentTrial = (s: ClusterState, rollout: Rollout): Trial => {
+  // An outage of the other members must not count against the canary, so its soak starts again afterwards.
+  const slots = rollout.state === 'Blocked' ? [] : s.occupied.filter((slot) => couldServe(s, slot));
+  return withSoak(s, rollout, slots, soaksUntil(rollout) === undefined || repairsOutage(s, rollout));
+};
+
+/** This soak goes on without quorum, because a label may be what has cut the member off. */
+const nextMetadataTrial = (s: ClusterState): EtcdQuorumStatus['metadataTrial'] => {
+  const { metadataChange: change, observed, quorum } = s;
+  if (change === undefined) return observed.members.length === 0 ? quorum?.status.metadataTrial : undefined;
+  const trial = withSoak(s, change, s.occupied, change.state === 'Promoted');
+  return equalJson(trial, { restartHash: trial.restartHash, members: [] }) ? undefined : trial;
+};
+
+/** A record without a rollout stays while the EtcdMembers are missing, which Crossplane may have yet to recreate. */
+const nextTrial = (s: ClusterState): Trial | undefined => {
+  const { observed, rollout, quorum } = s;
+  const recorded = quorum?.status.trial;
+  const isOfSpec =
+    observed.members.length === 0 || observed.members.some(({ restartHash }) => restartHash === recorded?.restartHash);
+  const trial = rollout && currentTrial(s, rollout);
+  if (trial !== undefined && (trial.restartHash === recorded?.restartHash || trial.soak !== undefined)) return trial;
+  return isOfSpec ? recorded : undefined;
+};
+
 export const rolloutRecords = (s: ClusterState): Records => {
   const { observed, rollout } = s;
-  const { servedSettings, trial } = s.quorum?.status ?? {};
+  const { servedSettings } = s.quorum?.status ?? {};
   const completed = completedRevision(s);
-  const served = completed === undefined ? servedSettings : toServedSettings(completed);
-  // The EtcdMembers may be missing only because Crossplane has yet to recreate them.
-  const isTrialOfSpec =
-    observed.members.length === 0 || observed.members.some(({ restartHash }) => restartHash === trial?.restartHash);
+  const served = completed === undefined ? servedSettings : toServedSettings(completed, servedSettings);
   const pendingTLS =
     rollout === undefined || rollout.state === 'Pending' || isHalted(rollout) ? unusedTls(observed) : [];
   return {
     servedSettings: served && withInPlaceChanges(s, served),
-    trial: completed === undefined && isTrialOfSpec ? trial : undefined,
+    trial: completed === undefined ? nextTrial(s) : undefined,
+    metadataTrial: nextMetadataTrial(s),
     pendingTLS: pendingTLS.length === 0 ? undefined : pendingTLS,
   };
 };

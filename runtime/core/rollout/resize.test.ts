@@ -15,6 +15,7 @@ const stepFor = (
   change: Partial<ObservedPod> = {},
   failedRules: string[] = [],
   served?: ResourceRequirements,
+  canaries = [{ name: 'demo-0', was: 'Serving' }],
 ) => {
   const observed = parseObserved(
     `formed c1\nwant 1\nlist 0-aaaaa=a1
@@ -32,7 +33,8 @@ const stepFor = (
     version: members[0]?.spec.version,
     pod: { containers: [{ name: 'etcd', resources: served }] },
   };
-  const quorum = { ...observed.quorum, status: { ...observed.quorum?.status, servedSettings } };
+  const trial = { restartHash: members[0]?.restartHash, members: canaries };
+  const quorum = { ...observed.quorum, status: { ...observed.quorum?.status, servedSettings, trial } };
   return plan({ ...observed, members, quorum } as typeof observed, {
     setbacks: failedRules.map((rule) => ({ rule, do: 'ResizePod' })),
   }).step;
@@ -59,6 +61,18 @@ it('keeps a limit that a LimitRange has added, but not one that the spec no long
   assert.partialDeepStrictEqual(step({ requests: BEFORE.requests }), { do: 'ResizePod', resources });
   assert.equal(step({ requests: BEFORE.requests }, { requested: resources, actual: resources }).do, 'WriteMetadata');
   assert.notEqual(step(BEFORE).do, 'ResizePod');
+});
+
+it('records the canary before it resizes it', () => {
+  assert.partialDeepStrictEqual(stepFor(MORE, {}, {}, [], BEFORE, []), { do: 'RecordTrial', starts: 'demo-0' });
+});
+
+it('suspects a resize after which the member does not serve for two minutes', () => {
+  const after = (ms: number, ready = false) =>
+    stepFor(MORE, { requested: MORE, requestedAt: START - ms }, { ready }, [], BEFORE);
+  assert.equal(after(100_000).do, 'Wait');
+  assert.notEqual(after(120_000, true).do, 'RecordTrial');
+  assert.partialDeepStrictEqual(after(120_000), { trial: { suspicion: { member: 'demo-0', reason: 'NotReady' } } });
 });
 
 for (const [when, ...args] of [

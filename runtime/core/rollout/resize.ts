@@ -8,6 +8,7 @@ import { wait } from '../cluster/hold.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
+import { beforeUpdate } from './canary.ts';
 import { nextToRoll } from './restarts.ts';
 import { etcdContainer, isOutdated } from './state/revision.ts';
 
@@ -91,7 +92,7 @@ export const resizeInPlace: Rule<Listed> = {
       if (!canResize(requested, resources)) return undefined;
       // As in a rollout, a value that stops one member must not reach the next.
       if (!takesNothingAway(requested, resources) && !s.occupied.every(({ serving }) => serving)) return undefined;
-      return { do: 'ResizePod', member: member.name, pod: named(pod), resources };
+      return beforeUpdate(s, slot) ?? { do: 'ResizePod', member: member.name, pod: named(pod), resources };
     }
     if (everyValue(actual, resources, isSameAmount)) {
       const annotations = { [ANNOTATIONS.restart]: member.restartHash, [ANNOTATIONS.resizeRequestedAt]: null };

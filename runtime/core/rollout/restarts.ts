@@ -3,6 +3,7 @@
 import { compareMinors, compareVersions, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
+
 import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -11,7 +12,9 @@ import { hasObsoleteGatewayCertificate } from '../pods/json-gateway.ts';
 import { desiredTrust } from '../pods/member-config.ts';
 import { needsRolloutToServe } from '../pods/outdated.ts';
 import { oldMemberStatuses } from '../takeover/state/old-members.ts';
-import { isOutdated } from './state/revision.ts';
+import { needsPodWithPrevious } from './state/metadata-change.ts';
+import { isOutdated, quotaOf } from './state/revision.ts';
+import { failureOf, type Rollout, soaksUntil } from './state/rollout.ts';
 
 /**
  * Whether a member trusts different CAs than it should. etcd only reads them at startup, so the member has to restart.
@@ -87,34 +90,31 @@ export const isMigrating = (s: ClusterState, version: string): boolean =>
       compareMinors(pod.etcd.value.storageVersion, pod.etcd.value.version) < 0,
   );
 
-/** Whether etcd runs with settings that were given up, and has never responded with them. */
-const hangsWithFailedSettings = ({ rollout }: ClusterState, pod: ObservedPod): boolean =>
-  rollout?.state === 'RolledBack' &&
-  rollout.failure.reason === 'NotAnswering' &&
-  pod.restartHash === rollout.update.restartHash &&
-  !pod.ready &&
-  !pod.etcd.known &&
-  pod.verifiedContainer === undefined;
+/** Whether this is the member that has failed with the update revision, and it gives the others no vote that they need. */
+const hangsWithFailedSettings = (s: ClusterState, slot: Slot): boolean =>
+  failureOf(s.rollout)?.member === slot.member.name &&
+  !slot.serving &&
+  (slot.pod?.etcd.known !== true || s.occupied.every((other) => other === slot || other.serving));
 
-/**
- * Deletes outdated Pods whose container is not running, so that they are recreated immediately. Any other member that
- * is unresponsive is left alone, because the others may need its vote.
- */
+/** Any other member that runs but is unresponsive is left alone, because the others may need its vote. */
+const isDownWithWrongSettings = (s: ClusterState, slot: Slot, { container }: ObservedPod): boolean => {
+  if (needsPodWithPrevious(s.metadataChange, slot)) return true;
+  // A Pod's CAs are immutable, so a member that crashes on one of them also needs a new Pod.
+  const isWrong = isOutdated(slot) || (hasOutdatedTrust(s, slot) && isFailing(container));
+  return isWrong && (container.state !== 'running' || hangsWithFailedSettings(s, slot));
+};
+
+/** Deletes the Pods that are down with settings that they should no longer have, so that they are recreated at once. */
 export const deleteStoppedOutdatedPods = (s: ClusterState): Step | undefined => {
-  const pods = s.occupied.flatMap((slot) =>
-    slot.pod !== undefined &&
-    slot.pod.awaitsFiles !== true &&
-    // A Pod's CAs are immutable, so a member that crashes on one of them also needs a new Pod.
-    (isOutdated(slot) || (hasOutdatedTrust(s, slot) && isFailing(slot.pod.container))) &&
-    !slot.hasMemoryStorage &&
-    !slot.wantsMemoryStorage &&
-    (slot.pod.container.state !== 'running' || hangsWithFailedSettings(s, slot.pod)) &&
-    slot.volume?.deleting !== true
-      ? [{ name: slot.pod.name, uid: slot.pod.uid }]
-      : [],
-  );
+  const pods = s.occupied.flatMap((slot) => {
+    const { pod, volume, hasMemoryStorage, wantsMemoryStorage } = slot;
+    const keepsData = !hasMemoryStorage && !wantsMemoryStorage && volume?.deleting !== true;
+    return pod !== undefined && pod.awaitsFiles !== true && keepsData && isDownWithWrongSettings(s, slot, pod)
+      ? [{ name: pod.name, uid: pod.uid }]
+      : [];
+  });
   const why =
-    s.rollout?.state !== 'RolledBack'
+    failureOf(s.rollout) === undefined
       ? 'the spec changed and etcd is not running in this Pod'
       : 'the new settings have failed, so the member returns to the previous ones';
   return pods.length === 0 ? undefined : { do: 'DeletePods', reason: 'Restarting', why, pods };
@@ -142,11 +142,20 @@ export const nextToRoll = (s: ClusterState): Slot | undefined => {
 export const mayNeedRollout = (s: ClusterState): boolean =>
   activeAlarms(s).length > 0 || s.occupied.some(needsRolloutToServe);
 
+/** Whether clients suffer until all members have the update revision, so that it must not wait for a soak. */
+export const repairsOutage = (s: ClusterState, { current, update, trial }: Rollout): boolean => {
+  const isAboutSpace = quotaOf(update.spec) > quotaOf(current.spec) || trial.problemsBefore?.includes('SpaceExhausted');
+  const isFull = activeAlarms(s).some(({ alarm }) => alarm === 'NOSPACE');
+  const readmitsClients = current.spec.tls?.client !== undefined && update.spec.tls?.client === undefined;
+  return (isFull && isAboutSpace === true) || readmitsClients || s.occupied.some(needsRolloutToServe);
+};
+
 /** Whether every member serves with the settings in the spec, or the cluster is paused. */
 export const isRolloutOver = (s: ClusterState): boolean =>
   s.quorum?.spec.replicas === 0 ||
   (s.quorum?.status.operation === undefined &&
-    s.rollout?.state !== 'RolledBack' &&
+    failureOf(s.rollout) === undefined &&
+    soaksUntil(s.rollout) === undefined &&
     s.occupied.every((slot) => slot.serving && !isOutdated(slot) && !hasOutdatedTrust(s, slot)));
 
 /** Whether two EtcdMembers have the same template. Their names differ, but the name is not part of the Pod's spec. */

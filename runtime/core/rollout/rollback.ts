@@ -1,64 +1,127 @@
 /**
- * Records that the update revision has failed. All members then get the current revision, which makes the updated ones
- * outdated, and the ordinary rules take them back.
+ * Records that a member has failed with the update revision, and then whether that revision was the cause. The record
+ * changes which revision the members get, which makes them outdated, and the ordinary rules take them back.
  */
 
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { truncateMessage } from '../cluster/conditions.ts';
-import { CHANGES } from '../cluster/hold.ts';
+import { CHANGES, NOTHING, wait } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
-import { named } from '../cluster/rule.ts';
+import { named, RETRY_MS } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
-import type { Step } from '../cluster/steps.ts';
-import type { PodProblem } from '../pods/container-problems.ts';
-import { exitProblem } from '../pods/container-problems.ts';
-import { settingsFailure } from '../pods/settings-failure.ts';
-import { etcdContainer, runsRevision } from './state/revision.ts';
-import type { Rollout } from './state/rollout.ts';
-import { canaryState, lowersMemoryLimit } from './state/rollout.ts';
+import { isAction, type Step, type StepOf } from '../cluster/steps.ts';
+import { evidenceFor, isExcused } from './blame.ts';
+import { findHarms, type Harm } from './harm.ts';
+import { type Experiment, hasSide, type Trial } from './state/experiment.ts';
+import { isCreatedWithUpdate, type MetadataChange, START_FAILURES } from './state/metadata-change.ts';
+import { runsRevision } from './state/revision.ts';
+import type { Failure, Rollout } from './state/rollout.ts';
+import { canaryState } from './state/rollout.ts';
+import { isWatched, soakEnd } from './state/soak.ts';
 
 const MAX_CAUSE_LENGTH = 600;
 
-export const recordFailure = (
+type Suspicion = NonNullable<Trial['suspicion']>;
+
+export const buildFailure = (s: ClusterState, member: string, { reason, message }: Harm): Failure => ({
+  member,
+  reason,
+  message: truncateMessage(message, MAX_CAUSE_LENGTH),
+  time: new Date(s.observed.now).toISOString(),
+});
+
+/** Replaces the canaries and their soak, and keeps what holds for every attempt. */
+const recordAttempt = ({ field, trial }: Experiment, why: string, fields: Partial<Trial>): StepOf<'RecordTrial'> => {
+  const { restartHash, problemsBefore, earlierFailures } = trial;
+  const kept = omitUndefined({ problemsBefore, earlierFailures });
+  return { do: 'RecordTrial', why, field, trial: { restartHash, members: [], ...kept, ...fields } };
+};
+
+export const recordFailure = (experiment: Experiment, failure: Failure): Step => ({
+  ...recordAttempt(experiment, `the new settings failed on ${failure.member}: ${failure.message}`, { failure }),
+  reason: 'RolloutFailed',
+});
+
+/** Starts the rollout again. A failed image check stopped no member, so it does not count as an attempt. */
+export const tryAgain = (experiment: Experiment, { reason, inImageCheck }: Failure, why: string): Step => {
+  const earlierFailures = [...(experiment.trial.earlierFailures ?? []), reason];
+  return recordAttempt(experiment, why, inImageCheck === true ? {} : { earlierFailures });
+};
+
+/** What has happened to a member that has the update revision, or is being resized to it. */
+const harmsOfRollout = (s: ClusterState, rollout: Rollout, slot: Slot): readonly Harm[] => {
+  const hasUpdate = runsRevision(slot, rollout.update) || slot.pod?.resources?.requestedAt !== undefined;
+  return hasUpdate && canaryState(rollout, slot) !== 'Failing' ? findHarms(s, slot, rollout.trial) : [];
+};
+
+/** A Pod that a rollout has created got its metadata together with the update revision, and is judged with that. */
+const harmsOfMetadata = (s: ClusterState, change: MetadataChange, slot: Slot): readonly Harm[] => {
+  if (s.rollout !== undefined && runsRevision(slot, s.rollout.update)) return [];
+  const { trial, state } = change;
+  if (state === 'Soaking') {
+    // A label reaches neither the disk nor the database.
+    return isWatched(trial.soak, slot) ? findHarms(s, slot, trial).filter(({ lingers }) => !lingers) : [];
+  }
+  const harms = isCreatedWithUpdate(change, slot) ? findHarms(s, slot, {}) : [];
+  return harms.filter(({ reason }) => START_FAILURES.includes(reason));
+};
+
+const suspect = (
   s: ClusterState,
-  { update }: Rollout,
-  { member, reason, message, inImageCheck }: PodProblem & { readonly member: string; readonly inImageCheck?: true },
-): Step => {
-  const time = new Date(s.observed.now).toISOString();
-  const cause = truncateMessage(message, MAX_CAUSE_LENGTH);
-  const failure = { member, reason, message: cause, time, ...omitUndefined({ inImageCheck }) };
-  return {
-    do: 'RecordTrial',
-    why: `the new settings failed on ${member}: ${cause}`,
-    reason: 'RolloutFailed',
-    trial: { restartHash: update.restartHash, members: [], failure },
+  experiment: Experiment,
+  harmsOf: (slot: Slot) => readonly Harm[],
+): Step | undefined => {
+  const isSuspicious = ({ reason, isUncertain }: Harm): boolean => {
+    const { canCause, isEnough, isLate } = evidenceFor(reason);
+    // Members get a lower memory limit only with a new Pod, so any kill that it shows is recent.
+    return canCause(experiment) && (isUncertain !== true || (isLate === true && isEnough(experiment)));
   };
+  for (const slot of s.occupied) {
+    const harm = harmsOf(slot).find(isSuspicious);
+    if (harm === undefined) continue;
+    const suspicion = buildFailure(s, slot.member.name, harm);
+    const why = `${suspicion.member} returns to the previous settings: ${harm.message}`;
+    return recordAttempt(experiment, why, { suspicion });
+  }
+  return undefined;
 };
 
-/** Why this member cannot run with the update revision, once that is certain enough to roll it back. */
-const findFailure = (s: ClusterState, rollout: Rollout, slot: Slot): PodProblem | undefined => {
-  const { pod, entry } = slot;
-  if (pod === undefined || !runsRevision(slot, rollout.update) || canaryState(rollout, slot) === 'Failing')
-    return undefined;
-  const failure = settingsFailure(s, slot);
-  if (failure?.isLasting === true) return failure;
-  // A limit that is too low may let etcd run for minutes between two kills, which never becomes a crash loop.
-  const exit = exitProblem(slot, pod, false, 'was killed');
-  if (exit?.reason === 'OutOfMemory' && lowersMemoryLimit(rollout)) return exit;
-  // Without quorum, a member does not respond whatever its settings.
-  const couldServe = entry.known ? entry.value?.isLearner === false : s.occupied.length === 1;
-  const isSilent = pod.host?.is === 'ready' && !pod.ready && !pod.etcd.known && pod.verifiedContainer === undefined;
-  const { periodSeconds = 1, failureThreshold = 600 } = etcdContainer(rollout.update.spec)?.startupProbe ?? {};
-  const timeoutSeconds = periodSeconds * failureThreshold;
-  return couldServe && isSilent && s.observed.now - pod.createdAt >= timeoutSeconds * 1_000
-    ? { reason: 'NotAnswering', message: `etcd in Pod ${pod.name} has not responded within ${timeoutSeconds} seconds` }
-    : undefined;
+const conclude = (experiment: Experiment, suspicion: Suspicion): Step => {
+  const { withBothRevisions: _, ...failure } = suspicion;
+  return isExcused(experiment, suspicion)
+    ? tryAgain(experiment, failure, `the new settings may not have caused ${failure.reason} on ${failure.member}`)
+    : recordFailure(experiment, failure);
 };
 
-/** Only `retry` on a serving member restarts the rollout. On a failed member, it resets the repair budget. */
-const retryOnRequest = (s: ClusterState): Step | undefined => {
+/** Watches the failed member with its previous settings until it is healthy again, however long that takes. */
+const compare = (s: ClusterState, experiment: Experiment, suspicion: Suspicion): Step => {
+  const { field, trial } = experiment;
+  const { member, reason, message } = suspicion;
+  const slot = s.occupied.find((candidate) => candidate.member.name === member);
+  // A stand-in is removed instead, so there is nothing to compare.
+  if (slot === undefined) return conclude(experiment, suspicion);
+  const isBack = hasSide(experiment, 'current', slot);
+  const same = isBack ? findHarms(s, slot, trial).find((harm) => harm.reason === reason) : undefined;
+  if (same !== undefined && !same.lingers && !suspicion.withBothRevisions) {
+    const why = `${member} also fails with ${reason} under the previous settings`;
+    return { do: 'RecordTrial', why, field, trial: { ...trial, suspicion: { ...suspicion, withBothRevisions: true } } };
+  }
+  const hasServed = evidenceFor(reason).isLate ? soakEnd(trial, slot, s.observed) <= s.observed.now : slot.serving;
+  if (isBack && hasServed && !same?.lingers) return conclude(experiment, suspicion);
+  const waitsFor = `${member} failed with ${reason} after the change, which waits until that member is healthy with its previous settings: ${message}`;
+  return { ...wait('RollingOut', waitsFor, RETRY_MS), holdsBack: NOTHING, rank: 'progress', isUnapplied: true };
+};
+
+/** Only `retry` on a serving member starts the change again. On a failed member, it resets the repair budget. */
+const retryOnRequest = (s: ClusterState, { field }: Experiment): Step | undefined => {
   const asked = s.occupied.find(({ member, serving }) => serving && member.requests.includes('retry'))?.member;
-  return asked && { do: 'RecordTrial', why: 'a retry was requested', trial: undefined, askedBy: named(asked) };
+  return asked && { do: 'RecordTrial', why: 'a retry was requested', field, trial: undefined, askedBy: named(asked) };
+};
+
+const evaluateExperiment = (s: ClusterState, experiment: Experiment, harmsOf: (slot: Slot) => readonly Harm[]) => {
+  const { failure, suspicion } = experiment.trial;
+  if (failure === undefined && suspicion === undefined) return suspect(s, experiment, harmsOf);
+  return retryOnRequest(s, experiment) ?? (suspicion && compare(s, experiment, suspicion));
 };
 
 export const giveUpSettings: Rule<Bootstrapped> = {
@@ -66,13 +129,12 @@ export const giveUpSettings: Rule<Bootstrapped> = {
   work: 'Start',
   holdsBack: CHANGES,
   evaluate: (s) => {
-    const { rollout } = s;
-    if (rollout === undefined || rollout.state === 'Irreversible') return undefined;
-    if (rollout.state === 'RolledBack') return retryOnRequest(s);
-    for (const slot of s.occupied) {
-      const problem = findFailure(s, rollout, slot);
-      if (problem !== undefined) return recordFailure(s, rollout, { ...problem, member: slot.member.name });
-    }
-    return undefined;
+    const { rollout, metadataChange: change } = s;
+    const isReversible = rollout !== undefined && rollout.state !== 'Irreversible';
+    const results = [
+      isReversible ? evaluateExperiment(s, rollout, (slot) => harmsOfRollout(s, rollout, slot)) : undefined,
+      change && evaluateExperiment(s, change, (slot) => harmsOfMetadata(s, change, slot)),
+    ].filter((result) => result !== undefined);
+    return results.find(isAction) ?? results[0];
   },
 };

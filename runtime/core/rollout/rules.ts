@@ -1,6 +1,8 @@
 /** The rules that apply spec changes to members. */
 
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
+import type { Instant } from '../cluster/fact.ts';
 import { CHANGES, wait } from '../cluster/hold.ts';
 import { chooseLeader, waitForFollowers } from '../cluster/maintenance.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
@@ -13,22 +15,52 @@ import { isRefused, isVolumeHeldByPod, refusalOf } from '../pods/member-predicat
 import { needsRolloutToServe } from '../pods/outdated.ts';
 import { refusedToStart } from '../quorum-loss/quorum.ts';
 import { volumeShortfall } from '../updates/volume-replacement.ts';
-import { beforeRestart } from './canary.ts';
+import { beforeUpdate } from './canary.ts';
 import {
   deleteStoppedOutdatedPods,
   hasOutdatedTrust,
   isMigrating,
   isPreparedFor,
+  mayNeedRollout,
   nextToRoll,
   rolloutRefusal,
 } from './restarts.ts';
-import { isOutdated } from './state/revision.ts';
+import { findWatched } from './state/experiment.ts';
+import { isOutdated, quotaOf } from './state/revision.ts';
+import { exceedsQuota, soaksUntil } from './state/rollout.ts';
+import { SOAK_MS, servedLongEnoughAt } from './state/soak.ts';
 
 /** Gives a stopped member the settings that it should have now, without waiting for the kubelet's back-off. */
 export const remakeOutdatedPods: Rule<Bootstrapped> = {
   work: 'Start',
   whileSuspended: 'skip',
   evaluate: deleteStoppedOutdatedPods,
+};
+
+/** New CAs, or another demand for client certificates, need a restart but are no revision. They are never rolled back. */
+const trustSoaksUntil = (s: Listed): Instant | undefined => {
+  const restarted = s.occupied.filter((slot) => slot.serving && !hasOutdatedTrust(s, slot) && !isOutdated(slot));
+  if (restarted.length === 0 || !s.occupied.some((slot) => hasOutdatedTrust(s, slot)) || mayNeedRollout(s))
+    return undefined;
+  const until = Math.min(...restarted.map((slot) => servedLongEnoughAt(slot, 0)));
+  return until > s.observed.now ? until : undefined;
+};
+
+/** Just above the shortest window in which the members' latencies are compared. */
+const SOAK_RECHECK_MS = 8_500;
+
+export const waitForCanary: Rule<Listed> = {
+  whileSuspended: 'skip',
+  evaluate: (s) => {
+    const { rollout, occupied, observed } = s;
+    const until = soaksUntil(rollout) ?? trustSoaksUntil(s);
+    if (until === undefined) return undefined;
+    const message = `the first member with the new settings has to stay healthy for ${SOAK_MS / 1_000} seconds`;
+    // A canary that is down may need maintenance, such as a larger volume.
+    const isDown = rollout !== undefined && findWatched(rollout, 'update', occupied)?.serving === false;
+    const recheckMs = Math.min(until - observed.now, SOAK_RECHECK_MS);
+    return { ...wait('RollingOut', message, recheckMs), holdsBack: isDown ? ['Rollout'] : CHANGES };
+  },
 };
 
 /** Why the next member cannot restart with this version yet. */
@@ -81,10 +113,20 @@ const updateNextMember = (s: Listed): Step | undefined => {
   if (slot?.pod === undefined) return undefined;
   // The lower quota that comes with smaller volumes would make etcd reject all writes. moveMembers reports this.
   if (isOutdated(slot) && volumeShortfall(s) !== undefined) return undefined;
-  const first = holdForVersion(s, slot) ?? waitForFollowers(s, 'RollingOut') ?? beforeRestart(s, slot);
+  const first = holdForVersion(s, slot) ?? waitForFollowers(s, 'RollingOut') ?? beforeUpdate(s, slot);
   if (first !== undefined) return first;
   // After a switch to in-memory storage, the next Pod would not mount the volume.
   return slot.hasMemoryStorage || slot.wantsMemoryStorage ? replaceInMemory(s, slot) : restart(s, slot, slot.pod);
+};
+
+/** moveMembers reports a quota that comes with smaller volumes. */
+const refuseQuota = (s: Listed): Step | undefined => {
+  const { rollout, occupied } = s;
+  if (rollout?.state !== 'Blocked' || !exceedsQuota(rollout, occupied) || volumeShortfall(s) !== undefined)
+    return undefined;
+  const quota = formatBytes(BigInt(quotaOf(rollout.update.spec)));
+  const message = `the members keep their previous settings, because the database exceeds 80% of the new quota of ${quota}, at which etcd would reject all writes: raise spec.options.quotaBackendBytes, or compact and defragment the database first`;
+  return { do: 'AskHuman', reason: 'OptionsRefused', message };
 };
 
 /**
@@ -95,7 +137,7 @@ export const rollOut: Rule<Listed> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
     const rejection = s.observed.rejected?.update;
-    return updateNextMember(s) ?? (rejection && { do: 'AskHuman', ...rejection });
+    return updateNextMember(s) ?? (rejection && { do: 'AskHuman', ...rejection }) ?? refuseQuota(s);
   },
 };
 

@@ -5,14 +5,17 @@
 
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { NOTHING } from '../cluster/hold.ts';
+import { type Hold, NOTHING, wait } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
-import { named } from '../cluster/rule.ts';
-import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
+import { named, RETRY_MS } from '../cluster/rule.ts';
+import { type Bootstrapped, type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import type { MetadataPatch, ObjectName } from '../cluster/steps.ts';
-import type { Metadata } from '../pods/template-metadata.ts';
-import { metadataPatch, metadataRecord } from '../pods/template-metadata.ts';
+import { hasSide, soakingUntil } from '../rollout/state/experiment.ts';
+import { type MetadataChange, previousMetadataOf, returnsToPrevious } from '../rollout/state/metadata-change.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
+import { SOAK_MS } from '../rollout/state/soak.ts';
+import type { Metadata } from '../rollout/state/template-metadata.ts';
+import { metadataPatch, metadataRecord } from '../rollout/state/template-metadata.ts';
 
 type Patch = ObjectName & MetadataPatch;
 
@@ -20,10 +23,29 @@ type Patch = ObjectName & MetadataPatch;
 const specMetadata = ({ observed }: ClusterState, { member }: Slot): Metadata =>
   (observed.members.find(({ name }) => name === member.name) ?? member).spec.template.metadata;
 
+const isUpToDate = (slot: Slot): boolean => slot.pod?.deleting === false && !isOutdated(slot);
+
+/** One follower gets new metadata first. If no member serves, all get it, because it may be meant to repair them. */
+const mayGetUpdate = (s: ClusterState, change: MetadataChange, slot: Slot): boolean => {
+  if (change.state !== 'Pending') return change.state === 'Promoted' || hasSide(change, 'update', slot);
+  const serving = s.occupied.filter((candidate) => candidate.serving);
+  if (serving.length === 0) return true;
+  if (s.occupied.some((other) => hasSide(change, 'update', other))) return hasSide(change, 'update', slot);
+  const candidates = serving.filter(isUpToDate);
+  return slot === (candidates.findLast((other) => !isLeader(s, other)) ?? candidates[0]);
+};
+
+/** Undefined if the Pod keeps what it has for now. */
+const wantedMetadata = (s: ClusterState, slot: Slot): Metadata | undefined => {
+  const { metadataChange: change } = s;
+  if (change !== undefined && returnsToPrevious(change, slot)) return previousMetadataOf(change, slot);
+  return change === undefined || mayGetUpdate(s, change, slot) ? specMetadata(s, slot) : undefined;
+};
+
 const podPatch = (s: ClusterState, slot: Slot): readonly Patch[] => {
   const { pod, member } = slot;
-  if (pod === undefined || pod.deleting || isOutdated(slot)) return [];
-  const metadata = specMetadata(s, slot);
+  const metadata = wantedMetadata(s, slot);
+  if (pod === undefined || metadata === undefined || !isUpToDate(slot)) return [];
   const hasCurrentHashes =
     pod.templateHash === member.templateHash &&
     pod.restartHash === member.restartHash &&
@@ -38,6 +60,11 @@ const podPatch = (s: ClusterState, slot: Slot): readonly Patch[] => {
   return [{ ...named(pod), labels, annotations: { ...annotations, ...hashes } }];
 };
 
+const getsSpecMetadata = (s: ClusterState, slot: Slot): boolean => {
+  const record = metadataRecord(specMetadata(s, slot));
+  return slot.pod?.metadata !== record && podPatch(s, slot)[0]?.annotations[ANNOTATIONS.metadata] === record;
+};
+
 const volumePatch = (s: ClusterState, { volume, member, serving }: Slot): readonly Patch[] => {
   const wanted = member.spec.volumeClaimTemplate?.metadata;
   if (volume === undefined || volume.deleting || wanted === undefined) return [];
@@ -50,6 +77,13 @@ const volumePatch = (s: ClusterState, { volume, member, serving }: Slot): readon
   return [{ ...named(volume), labels, annotations: { ...annotations, ...missing } }];
 };
 
+const waitForSoak = ({ metadataChange: change, occupied, observed }: ClusterState): Hold | undefined => {
+  const until = change?.state === 'Soaking' ? soakingUntil(change, occupied, observed) : undefined;
+  if (until === undefined) return undefined;
+  const message = `the first member with the new labels and annotations has to stay healthy for ${SOAK_MS / 1_000} seconds`;
+  return { ...wait('RollingOut', message, Math.min(until - observed.now, RETRY_MS)), isUnapplied: true };
+};
+
 /** No Pod restarts, so this rule does not wait for unhealthy members. */
 export const writeMetadata: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
@@ -57,12 +91,9 @@ export const writeMetadata: Rule<Bootstrapped> = {
   evaluate: (s) => {
     const pods = s.occupied.flatMap((slot) => podPatch(s, slot));
     const volumes = s.occupied.flatMap((slot) => volumePatch(s, slot));
-    if (pods.length + volumes.length === 0) return undefined;
+    if (pods.length + volumes.length === 0) return waitForSoak(s);
     // What the Pods accept becomes part of the current revision, but admission may check only new Pods.
-    const starts = s.occupied.find(
-      (slot) =>
-        pods.some(({ uid }) => uid === slot.pod?.uid) && slot.pod?.metadata !== metadataRecord(specMetadata(s, slot)),
-    )?.member.name;
+    const starts = s.occupied.find((slot) => getsSpecMetadata(s, slot))?.member.name;
     return { do: 'WriteMetadata', pods, volumes, ...omitUndefined({ starts }) };
   },
 };

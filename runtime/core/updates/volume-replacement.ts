@@ -1,12 +1,13 @@
 /** Finds the volumes that `storage.replaceVolumes` applies to, and checks that the data fits on their successors. */
 
-import { databaseLimitOfVolume, ETCD_DEFAULT_QUOTA, fitsQuota } from '../../../api/default-quota.ts';
+import { databaseLimitOfVolume, fitsQuota } from '../../../api/default-quota.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
 import { spaceOf } from '../cluster/alarms.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { withoutStandIn } from '../cluster/surge.ts';
 import { hasRecordedClass, volumeRecord } from '../cluster/volume-record.ts';
+import { quotaOf } from '../rollout/state/revision.ts';
 
 const requestedSize = ({ member }: Slot): string | undefined =>
   member.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;
@@ -35,7 +36,8 @@ export const volumeShortfall = (s: ClusterState): string | undefined => {
   const slot = volumesToReplace(s).find(isLargerThanSpec);
   const bytes = slot && quantityToNumber(requestedSize(slot) ?? '');
   if (slot === undefined || bytes === undefined) return undefined;
-  const quota = slot.member.spec.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA;
+  // The members keep a higher quota for as long as the data does not fit the new one.
+  const quota = quotaOf((s.rollout?.update ?? slot.member).spec);
   const limit = Math.min(quota, databaseLimitOfVolume(bytes));
   return s.occupied.flatMap((slot) => spaceOf(slot) ?? []).every(({ size }) => fitsQuota(Number(size), limit))
     ? undefined

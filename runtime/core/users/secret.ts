@@ -7,7 +7,7 @@ import type { Stored } from '../../ports/kube.ts';
 import { type SecretView, secretBytes } from '../../ports/secrets.ts';
 import { MAX_NEW_PASSWORD_BYTES } from '../certificates/in-use-secret.ts';
 import { isOwnedBy, userOwner } from '../certificates/secret-owners.ts';
-import { metadataPatch } from '../pods/template-metadata.ts';
+import { metadataPatch } from '../rollout/state/template-metadata.ts';
 import { type Cause, nameOfUser, type User } from './admission.ts';
 
 type StringMap = Readonly<Record<string, string>>;

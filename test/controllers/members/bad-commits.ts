@@ -188,7 +188,7 @@ const others = {
     harness.edit({ replicas: 0 });
     await harness.until(({ pods }) => pods.length === 0, 'the cluster is paused');
     harness.edit({ replicas: 3, version: '3.6.99' });
-    await untilStalled(harness, 60_000);
+    await untilStalled(harness, 120_000);
   }),
 
   'adds members with the previous settings once a learner has failed': test({ replicas: 1 }, async (harness) => {
@@ -213,7 +213,8 @@ const others = {
     const [first, second] = harness.pods.filter(limitOf);
     assert.deepEqual([first !== undefined, second], [true, undefined]);
     harness.kubelet.kill(first?.metadata.name ?? '', OUT_OF_MEMORY.exit);
-    await harness.until((now) => isWhole(now) && !now.pods.some(limitOf), 'the member is back', 60_000);
+    await harness.until((now) => isWhole(now) && !now.pods.some(limitOf), 'the member is back', 10_000);
+    await untilStalled(harness, 60_000);
     assert.match(conditionOf(harness, 'Stalled')?.message ?? '', /spec.resources .* OutOfMemory/);
   }),
 

@@ -184,7 +184,7 @@ const all: Record<string, () => Promise<void>> = {
   'is created with the labels that the Pods have accepted': withCluster({}, async (harness) => {
     const annotations = { description: 'two\nlines' };
     harness.edit({ podMetadata: { labels: { team: 'blue' }, annotations } });
-    await harness.advance(15_000);
+    await harness.advance(45_000);
     rejectPods(
       harness,
       ({ metadata }) =>

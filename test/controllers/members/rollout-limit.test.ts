@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { LABELS } from '../../../api/names.ts';
+import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
 import { evaluateHealth } from '../../../kubectl/cluster/health.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { assertCanary, bootstrapped } from '../canary.ts';
@@ -58,13 +58,15 @@ for (const [what, spec] of [
 
 test('a cluster whose change fails keeps its permit until the revert, also across a restart of the controller', async (t) => {
   const harness = await withOnePermit(t, { replicas: 1 });
-  harness.kubelet.makeUnschedulable(/./);
+  const exit = { exitCode: 2, terminationMessage: 'panic' };
+  harness.kubelet.failPods(({ metadata }) =>
+    metadata.annotations?.[ANNOTATIONS.config]?.includes('snapshot-count') ? { exit } : undefined,
+  );
   harness.edit(CHANGE);
-  await harness.advance(30_000);
+  await harness.advance(10_000);
   harness.crash();
-  await harness.advance(30_000);
+  await harness.advance(10_000);
   assert.ok(hasPermit(harness));
-  harness.kubelet.makeUnschedulable(undefined);
   await harness.advance(60_000);
   assert.deepEqual([progress(harness), hasPermit(harness)], ['RolloutFailed', true]);
   harness.edit({ options: null });

@@ -61,6 +61,11 @@ const chooseRevision = (
       return 'update';
     case 'RolledBack':
       return 'current';
+    case 'Comparing':
+      // A second member that is down with the update revision could cost the quorum that the comparison needs.
+      return runsRevision(slot, rollout.update) && isUp(slot) && slot.member.name !== rollout.failure.member
+        ? 'update'
+        : 'current';
     case 'Blocked':
       return runsRevision(slot, rollout.update) ? 'update' : 'current';
     default:

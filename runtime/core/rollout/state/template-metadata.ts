@@ -1,7 +1,7 @@
 /** Propagates labels and annotations from the spec to Pods, volumes and the PodDisruptionBudget, without a restart. */
 
-import { parseMetadataRecord } from '../../../api/metadata-record.ts';
-import { ANNOTATIONS, GROUP, LABELS } from '../../../api/names.ts';
+import { parseMetadataRecord } from '../../../../api/metadata-record.ts';
+import { ANNOTATIONS, GROUP, LABELS } from '../../../../api/names.ts';
 
 type StringMap = Readonly<Record<string, string>>;
 export type Metadata = { readonly labels?: StringMap | undefined; readonly annotations?: StringMap | undefined };
@@ -22,6 +22,12 @@ const withoutReservedKeys = (map: StringMap | undefined): StringMap =>
  */
 export const metadataRecord = ({ labels, annotations }: Metadata): string =>
   JSON.stringify({ labels: withoutReservedKeys(labels), annotations: withoutReservedKeys(annotations) });
+
+/** Another member's metadata as this one would have it. Only the label that names the member differs. */
+export const forMember = (metadata: Metadata, { name }: { readonly name: string }): Metadata =>
+  metadata.labels?.[LABELS.member] === undefined
+    ? metadata
+    : { ...metadata, labels: { ...metadata.labels, [LABELS.member]: name } };
 
 type Patch = Readonly<Record<string, string | null>>;
 

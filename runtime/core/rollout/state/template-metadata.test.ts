@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { ETCD_OPTIONS, type EtcdOption } from '../../../api/etcd-options.ts';
-import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
-import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
-import { restartRelevantSpec } from '../../../api/restart-part.ts';
-import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { ETCD_OPTIONS, type EtcdOption } from '../../../../api/etcd-options.ts';
+import type { EtcdMemberSpec } from '../../../../api/generated/etcdmember.gen.ts';
+import { ANNOTATIONS, LABELS } from '../../../../api/names.ts';
+import { restartRelevantSpec } from '../../../../api/restart-part.ts';
+import { omitUndefined } from '../../../../api/util/omit-undefined.ts';
 import { metadataPatch, metadataRecord } from './template-metadata.ts';
 
 describe('metadata that changes in place', () => {
