@@ -22,7 +22,7 @@ after(() => server[Symbol.asyncDispose]());
 
 /** The warnings for a merge patch of the spec, which the API server must accept. */
 const warningsFor = async (spec: object, patch: object, status: object): Promise<readonly string[]> => {
-  const metadata = { name: `c${++counter}` };
+  const metadata = { name: `lasting-${++counter}` };
   const object = { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata, spec: { version: '3.5.35', ...spec } };
   const created = await server.request('POST', CLUSTERS, object);
   assert.equal(created.code, 201, created.body.message);
