@@ -3,7 +3,7 @@
  * has no validation rules, so these cases check the status that the real ones read (see test/schema/admission.test.ts).
  */
 import assert from 'node:assert/strict';
-import { ANNOTATIONS, connectionConfigMapName } from '../../../api/names.ts';
+import { ANNOTATIONS, connectionConfigMapName, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { findCondition } from '../../../functions/composing/conditions.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import type { Cases } from '../../in-worker.ts';
@@ -13,7 +13,7 @@ import { fullTls, putCertificates } from '../security/tls-secrets.ts';
 
 const uids = ({ pods }: Harness) => pods.map(({ metadata }) => metadata.uid);
 
-const schemes = ({ pods }: Harness, key = 'advertise-client-urls') =>
+const schemes = ({ pods }: Pick<Harness, 'pods'>, key = 'advertise-client-urls') =>
   pods
     .map(
       ({ metadata }) =>
@@ -135,8 +135,12 @@ const all: Record<string, () => Promise<void>> = {
   'the return to plaintext can itself be reverted halfway': withTls(WITH_PASSWORD, async (harness) => {
     harness.edit({ ...PLAINTEXT, auth: { allowPlaintext: true } });
     await untilFirstPlaintextMember(harness);
-    await harness.until(({ quorum }) => quorum?.status?.members === '3/3', 'it serves');
+    const isServing = ({ metadata }: Harness['pods'][number]) => metadata.labels?.[LABELS.role] === ROLE_VOTER;
+    await harness.until(({ pods }) => schemes({ pods: pods.filter(isServing) }).startsWith('http,'), 'it serves');
+    assert.equal(schemes(harness), 'http,https,https');
     harness.edit({ tls: { ...WITH_PASSWORD.tls, plaintextClients: null }, auth: { allowPlaintext: null } });
+    await harness.until(({ quorum }) => quorum?.spec.tls?.plaintextClients === undefined, 'the revert is applied');
+    assert.equal(harness.quorum?.spec.auth?.allowPlaintext, true, 'the controller can still log in to that member');
     await harness.until((now) => schemes(now) === 'https,https,https', 'all members have TLS again');
     await harness.settled();
     await assertCanary(harness);
