@@ -45,16 +45,18 @@ const inServiceSince = ({ pod }: Slot): number => Math.max(pod?.readySince ?? 0,
 
 /**
  * Holds a departure until the members that take over its clients have been in the client Service for `minReadySeconds`,
- * because a load balancer takes minutes to use a new target. A change that may end an outage does not wait.
+ * because a load balancer takes minutes to use a new target. For a change that may end an outage, one of them is
+ * enough.
  */
 export const waitForTargets = (s: ClusterState, leaving: readonly Slot[]): Hold | undefined => {
   const hasNoClients = leaving.length > 0 && !leaving.some(isInService);
-  if (minReadyMs(s) === 0 || hasNoClients || mayNeedRollout(s)) return undefined;
-  const [newest] = s.occupied
+  if (minReadyMs(s) === 0 || hasNoClients) return undefined;
+  const oldestFirst = s.occupied
     .filter((slot) => isInService(slot) && !leaving.includes(slot))
-    .toSorted((a, b) => inServiceSince(b) - inServiceSince(a));
-  if (newest === undefined) return undefined;
-  const remainingMs = inServiceSince(newest) + minReadyMs(s) - s.observed.now;
-  const message = `no member leaves the client Service until ${newest.member.name} has been in it for minReadySeconds`;
+    .toSorted((a, b) => inServiceSince(a) - inServiceSince(b));
+  const awaited = oldestFirst.at(mayNeedRollout(s) ? 0 : -1);
+  if (awaited === undefined) return undefined;
+  const remainingMs = inServiceSince(awaited) + minReadyMs(s) - s.observed.now;
+  const message = `no member leaves the client Service until ${awaited.member.name} has been in it for minReadySeconds`;
   return remainingMs > 0 ? wait('Starting', message, Math.min(remainingMs, MAX_RECHECK_MS)) : undefined;
 };
