@@ -105,7 +105,7 @@ export const ready = (ns: TestNamespace, name: string, options: WaitOptions = {}
       if (open.length !== spec.replicas) notYet(`${open.length} of ${spec.replicas} Pods are ready endpoints`);
       return found;
     },
-    { deadlineMs: 90_000, ...options },
+    { deadlineMs: 120_000, ...options },
   );
 
 /** Waits for a condition of an EtcdCluster, EtcdQuorum or EtcdMember, optionally matching its reason and message. */

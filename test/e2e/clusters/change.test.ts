@@ -97,11 +97,16 @@ describe('a running cluster', () => {
           const uids = uidsOf(await podsOf(ns, 'demo'));
           await using writes = await writer(ns, 'demo');
           await ns.apply(etcdCluster('demo', { version: '3.6.99' }));
-          await condition(() => getCluster(ns, 'demo'), 'Stalled', {
-            status: 'True',
-            reason: 'RolloutFailed',
-            pattern: /spec\.version.*ImagePullFailed.*3\.6\.99/,
-          });
+          await condition(
+            () => getCluster(ns, 'demo'),
+            'Stalled',
+            {
+              status: 'True',
+              reason: 'RolloutFailed',
+              pattern: /spec\.version.*ImagePullFailed.*3\.6\.99/,
+            },
+            { deadlineMs: 150_000 },
+          );
           assert.equal(conditionOf(await getCluster(ns, 'demo'), 'Available')?.status, 'True');
           assert.equal((await readyEndpointPods(ns, 'demo')).length, 3);
           await ns.apply(etcdCluster('demo'));

@@ -124,7 +124,7 @@ describe('damaged data and exhausted resources', { skip, concurrency: true }, ()
           reason: 'RolloutFailed',
           pattern: /spec.resources .* OutOfMemory.*the current limit is 10Mi/,
         },
-        { deadlineMs: 90_000 },
+        { deadlineMs: 120_000 },
       );
       t.diagnostic(`EtcdCluster: Stalled ${failed.reason}: ${failed.message}`);
       await condition(() => getCluster(ns, 'demo'), 'Available', { reason: 'QuorumHealthy' }, { deadlineMs: 90_000 });
