@@ -134,6 +134,8 @@ export const ANNOTATIONS = {
    * the spec.
    */
   metadata: `${GROUP}/applied-metadata`,
+  /** On a Pod whose labels or annotations from the spec have changed since it was created. */
+  relabelled: `${GROUP}/relabelled`,
   /** On a Pod: the annotations for node autoscalers that the controller has set, as JSON. Any others are the user's. */
   eviction: `${GROUP}/applied-eviction`,
   /** On a Pod: when it left the client Service because it was about to be stopped. */

@@ -2453,9 +2453,9 @@ export interface EtcdQuorumTrialSoak {
    */
   containerID: string;
   /**
-   * When it was first seen to serve.
+   * When it was first seen to serve, or quorum returned. Unset while the other members keep it from serving.
    */
-  since: string;
+  since?: string;
   /**
    * Whether the other members may follow.
    */

@@ -1241,11 +1241,11 @@ spec:
                       description: >-
                         The Pod that has to stay healthy for 30 seconds: the first one with the new settings or, while
                         suspicion is set, that member's Pod with the previous ones.
-                      required: [podUID, containerID, since]
+                      required: [podUID, containerID]
                       properties:
                         podUID: {type: string, description: UID of the Pod.}
                         containerID: {type: string, description: ID of its etcd container. Another one means a restart.}
-                        since: {type: string, format: date-time, description: When it was first seen to serve.}
+                        since: {type: string, format: date-time, description: 'When it was first seen to serve, or quorum returned. Unset while the other members keep it from serving.'}
                         passed: {type: boolean, description: Whether the other members may follow.}
                     suspicion:
                       type: object

@@ -171,6 +171,7 @@ export const observedPod = async (
     fixedHash: metadata.annotations?.[ANNOTATIONS.fixed],
     resources: readResources(pod),
     metadata: metadata.annotations?.[ANNOTATIONS.metadata],
+    wasRelabelled: metadata.annotations?.[ANNOTATIONS.relabelled] !== undefined || undefined,
     eviction: Object.fromEntries(
       [...Object.values(EVICTION_ANNOTATIONS), ANNOTATIONS.eviction].map((key) => [key, metadata.annotations?.[key]]),
     ),

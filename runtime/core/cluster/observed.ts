@@ -196,6 +196,8 @@ export type ObservedPod = {
   readonly resources?: ObservedResources | undefined;
   /** The labels and annotations last copied from the template. Absent on Pods created by older operator versions. */
   readonly metadata: string | undefined;
+  /** Set if it was created with other labels or annotations than these. */
+  readonly wasRelabelled?: true | undefined;
   /** Its annotations for node autoscalers and the controller's record of them. Absent in simulations. */
   readonly eviction?: Readonly<Record<string, string | undefined>> | undefined;
   /** ID of the container start whose identity was last verified. */

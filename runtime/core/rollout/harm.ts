@@ -10,7 +10,7 @@ import { isTerminal } from '../pods/member-predicates.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
 import { etcdContainer } from './state/revision.ts';
 
-import { type Baseline, isWatched, SOAK_DEADLINE_MS, SOAK_MS, soakEnd } from './state/soak.ts';
+import { type Baseline, isWatched, SOAK_DEADLINE_MS, SOAK_MS, soakEnd, watchedSince } from './state/soak.ts';
 
 /** What a member's own status would report, or something that it does not count as a problem outside a rollout. */
 export type HarmReason = Reason | 'Evicted' | 'Restarted' | 'NotReady';
@@ -61,15 +61,17 @@ const restarted: Check = (_, slot, pod, { soak }) => {
   return hasRestarted ? { reason: 'Restarted', message } : undefined;
 };
 
-const neverResponds: Check = (s, slot, pod) => {
+/** It gets as long as the kubelet would give it to start. */
+const staysUnready: Check = (s, slot, { name, container, etcd }) => {
+  const { now } = s.observed;
   const { periodSeconds = 1, failureThreshold = 600 } = etcdContainer(slot.member.spec)?.startupProbe ?? {};
   const seconds = periodSeconds * failureThreshold;
-  const isSilent = !pod.ready && !pod.etcd.known && pod.verifiedContainer === undefined;
-  return isSilent &&
-    couldServe(s, slot) &&
-    s.observed.now - (pod.container.startedAt ?? s.observed.now) >= seconds * 1_000
-    ? { reason: 'NotAnswering', message: `etcd in Pod ${pod.name} has not responded within ${seconds} seconds` }
-    : undefined;
+  const down = slot.member.status.conditions?.find(({ type, status }) => type === 'Ready' && status === 'False');
+  const since = Math.max(container.startedAt ?? now, down === undefined ? now : Date.parse(down.lastTransitionTime));
+  if (container.ready || !couldServe(s, slot) || now - since < seconds * 1_000) return undefined;
+  return etcd.known
+    ? { reason: 'NotReady', message: `etcd in Pod ${name} has not become ready within ${seconds} seconds` }
+    : { reason: 'NotAnswering', message: `etcd in Pod ${name} has not responded within ${seconds} seconds` };
 };
 
 const doesNotStayReady: Check = (s, slot, pod, baseline) => {
@@ -78,7 +80,7 @@ const doesNotStayReady: Check = (s, slot, pod, baseline) => {
   const isOverdue = (since = now): boolean => now - since >= SOAK_DEADLINE_MS;
   // A resize may starve the member before it is ever seen to serve with the new resources.
   const hasFailed = isWatched(soak, slot)
-    ? soak.passed !== true && isOverdue(Date.parse(soak.since)) && soakEnd(baseline, slot, s.observed) > now
+    ? soak.passed !== true && isOverdue(watchedSince(soak, slot)) && soakEnd(baseline, slot, s.observed) > now
     : isOverdue(pod.resources?.requestedAt) && !slot.serving && couldServe(s, slot);
   const message = `Pod ${pod.name} has not stayed ready and responsive for ${SOAK_MS / 1_000} seconds in a row`;
   return hasFailed ? { reason: 'NotReady', message } : undefined;
@@ -96,7 +98,7 @@ const slow: Check = (s, slot, _, { problemsBefore }) => {
   return message === undefined ? undefined : { reason: 'MemberSlow', message, lingers: true };
 };
 
-const CHECKS: readonly Check[] = [evicted, cannotStart, restarted, neverResponds, doesNotStayReady, raisedAlarm, slow];
+const CHECKS: readonly Check[] = [evicted, cannotStart, restarted, staysUnready, doesNotStayReady, raisedAlarm, slow];
 
 /** Everything that is wrong with the member, unless its node is down or it is leaving anyway. */
 export const findHarms = (s: ClusterState, slot: Slot, baseline: Baseline): readonly Harm[] => {

@@ -112,9 +112,13 @@ const withSoak = (s: ClusterState, experiment: Experiment, slots: readonly Slot[
 };
 
 export const currentTrial = (s: ClusterState, rollout: Rollout): Trial => {
-  // An outage of the other members must not count against the canary, so its soak starts again afterwards.
-  const slots = rollout.state === 'Blocked' ? [] : s.occupied.filter((slot) => couldServe(s, slot));
-  return withSoak(s, rollout, slots, soaksUntil(rollout) === undefined || repairsOutage(s, rollout));
+  const slots = rollout.state === 'Blocked' ? [] : s.occupied;
+  const trial = withSoak(s, rollout, slots, soaksUntil(rollout) === undefined || repairsOutage(s, rollout));
+  const slot = slots.find((candidate) => isWatched(trial.soak, candidate));
+  if (slot === undefined || trial.soak === undefined || trial.soak.passed) return trial;
+  // An outage of the other members must not count against one that responds, so its time starts again afterwards.
+  const { since = new Date(s.observed.now).toISOString(), ...soak } = trial.soak;
+  return { ...trial, soak: couldServe(s, slot) || !slot.pod?.etcd.known ? { ...soak, since } : soak };
 };
 
 /** This soak goes on without quorum, because a label may be what has cut the member off. */

@@ -147,7 +147,9 @@ export const repairsOutage = (s: ClusterState, { current, update, trial }: Rollo
   const isAboutSpace = quotaOf(update.spec) > quotaOf(current.spec) || trial.problemsBefore?.includes('SpaceExhausted');
   const isFull = activeAlarms(s).some(({ alarm }) => alarm === 'NOSPACE');
   const readmitsClients = current.spec.tls?.client !== undefined && update.spec.tls?.client === undefined;
-  return (isFull && isAboutSpace === true) || readmitsClients || s.occupied.some(needsRolloutToServe);
+  // Restored data may need the spec's quota on every member, and has only one copy until the others have joined.
+  const isRestored = s.quorum?.status.phase === 'Restoring';
+  return (isFull && isAboutSpace === true) || readmitsClients || isRestored || s.occupied.some(needsRolloutToServe);
 };
 
 /** Whether every member serves with the settings in the spec, or the cluster is paused. */

@@ -57,7 +57,9 @@ const podPatch = (s: ClusterState, slot: Slot): readonly Patch[] => {
     [ANNOTATIONS.restart]: member.restartHash,
     ...omitUndefined({ [ANNOTATIONS.fixed]: member.fixedHash }),
   };
-  return [{ ...named(pod), labels, annotations: { ...annotations, ...hashes } }];
+  const isChange = pod.metadata !== undefined && pod.metadata !== metadataRecord(metadata);
+  const mark = isChange ? { [ANNOTATIONS.relabelled]: 'true' } : {};
+  return [{ ...named(pod), labels, annotations: { ...annotations, ...hashes, ...mark } }];
 };
 
 const getsSpecMetadata = (s: ClusterState, slot: Slot): boolean => {

@@ -59,7 +59,7 @@ const untilApplied = async (harness: Harness, has: Test) => {
 };
 
 const untilRolledBack = async (harness: Harness, has: Test, message: RegExp) => {
-  await harness.until((now) => stalled(now)?.reason === 'RolloutFailed', 'the change is given up', 1_800_000);
+  await harness.until((now) => stalled(now)?.reason === 'RolloutFailed', 'the change is given up', 900_000);
   assert.match(stalled(harness)?.message ?? '', message);
   await harness.advance(60_000);
   assert.deepEqual([harness.pods.filter(has), harness.pods.filter(isServing).length], [[], harness.size]);
@@ -213,6 +213,31 @@ const harm = {
     await harness.put('after', 'the alarm');
   }),
 
+  ...Object.fromEntries(
+    Object.entries({
+      hangs: (harness: Harness, { metadata }: Stored<Pod>) =>
+        harness.etcd.hang(harness.kubelet.clientURL(metadata.name)),
+      'is unready': (harness: Harness) => makeUnready(harness, hasLimit),
+    }).map(([how, inject]) => [
+      `rolls back a CPU limit after which the member ${how}, although quorum is lost meanwhile`,
+      withCluster({}, async (harness) => {
+        harness.edit({ resources: { requests: { cpu: '2m' }, limits: { cpu: '2m' } } });
+        inject(harness, await untilCanary(harness, hasLimit));
+        harness.kubelet.failPods((pod) => (hasLimit(pod) ? undefined : STUCK));
+        for (const pod of harness.pods) if (!hasLimit(pod)) harness.remove(resources.pods, pod.metadata.name);
+        await harness.advance(20_000);
+        harness.kubelet.failPods(undefined);
+        await untilRolledBack(harness, hasLimit, /spec.resources .* NotReady/);
+      }),
+    ]),
+  ),
+
+  'rolls back a CPU limit with which the member responds, but never becomes ready': withCluster({}, async (harness) => {
+    makeUnready(harness, hasLimit);
+    harness.edit({ resources: { requests: { cpu: '2m' }, limits: { cpu: '2m' } } });
+    await untilRolledBack(harness, hasLimit, /spec.resources .* NotReady/);
+  }),
+
   'rolls back a CPU limit that makes the member slow': withCluster({}, async (harness) => {
     forbidSpread(harness, hasLimit);
     const writeUntil = makeSlow(harness, hasLimit);
@@ -250,6 +275,8 @@ const harm = {
     const change = { podMetadata: { annotations: { 'k8s.v1.cni.cncf.io/networks': 'stroage' } } };
     harness.kubelet.failPods((pod) => (hasTypo(pod) ? STUCK : undefined));
     harness.edit(change);
+    await untilCanary(harness, hasTypo);
+    harness.remove(resources.pods, harness.podOf(harness.leader()).metadata.name);
     for (const count of [2, 1]) {
       await untilApplied(harness, hasTypo);
       for (const { metadata } of harness.pods.slice(0, count)) harness.remove(resources.pods, metadata.name);
@@ -355,6 +382,17 @@ const platform = {
       }),
     ]),
   ),
+
+  'does not blame a change for an outage of the other members': withCluster({}, async (harness) => {
+    harness.edit(OPTION);
+    const { uid } = (await untilCanary(harness, hasOption)).metadata;
+    harness.kubelet.failPods((pod) => (hasOption(pod) ? undefined : STUCK));
+    for (const pod of harness.pods) if (!hasOption(pod)) harness.remove(resources.pods, pod.metadata.name);
+    await harness.advance(150_000);
+    harness.kubelet.failPods(undefined);
+    await untilApplied(harness, hasOption);
+    assert.ok(uids(harness).includes(uid), 'the canary was not taken back');
+  }),
 
   'keeps the updated members while it compares a later one': withCluster({}, async (harness) => {
     const last = harness.podOf(harness.leader()).metadata.name;

@@ -60,7 +60,7 @@ export const findMetadataChange = (observed: Observed, slots: readonly RevisionS
 
 /** Whether the Pod was created with the new metadata, as opposed to getting it while it ran. */
 export const isCreatedWithUpdate = (change: MetadataChange, slot: RevisionSlot): boolean =>
-  hasSide(change, 'update', slot) && (slot.pod?.createdAt ?? 0) > Date.parse(change.trial.soak?.since ?? '');
+  hasSide(change, 'update', slot) && slot.pod?.wasRelabelled !== true;
 
 /** Whether the member has to return to the previous metadata. */
 export const returnsToPrevious = (

@@ -21,6 +21,9 @@ export const SOAK_DEADLINE_MS = 4 * SOAK_MS;
 export const isWatched = (soak: Soak | undefined, { pod }: RevisionSlot): soak is Soak =>
   pod?.deleting === false && pod.uid === soak?.podUID;
 
+export const watchedSince = (soak: Soak | undefined, slot: RevisionSlot): Instant | undefined =>
+  isWatched(soak, slot) && soak.since !== undefined ? Date.parse(soak.since) : undefined;
+
 export const beginSoak = ({ pod }: RevisionSlot, now: Instant): Soak => ({
   podUID: pod?.uid ?? '',
   containerID: pod?.container.id ?? '',
@@ -46,5 +49,5 @@ const isHealthy = (
 export const soakEnd = (baseline: Baseline, slot: RevisionSlot, observed: Observed): Instant => {
   const { soak } = baseline;
   if (!isHealthy(baseline, slot, observed)) return observed.now + SOAK_MS;
-  return servedLongEnoughAt(slot, isWatched(soak, slot) ? Date.parse(soak.since) : observed.now);
+  return servedLongEnoughAt(slot, watchedSince(soak, slot) ?? observed.now);
 };
