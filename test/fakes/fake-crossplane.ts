@@ -117,7 +117,7 @@ export const createFakeCrossplane = (
   let previous: readonly Requirements[] = [];
 
   const run = (composite: Obj, observed: Map<string, Obj>): PipelineResult => {
-    const result = runPipeline(compose, {
+    const result = runPipeline((request) => compose({ ...request, calledAt: now() }), {
       steps: pipeline.map(({ input }) => input),
       observed: {
         composite: { resource: composite },
@@ -177,6 +177,7 @@ export const createFakeCrossplane = (
     });
 
     let synced = true;
+    const invalid: string[] = [];
     for (const { name, object } of wanted) {
       const { metadata } = object;
       const at = { resource: resourceOf(object), namespace: etcdCluster.namespace, name: metadata.name };
@@ -215,9 +216,13 @@ export const createFakeCrossplane = (
           force: true,
         });
       } catch (error) {
-        // The API server rejects new objects in a terminating namespace. Any other error is a bug in our code.
-        if (!(error instanceof StatusError) || error.status !== 403) throw error;
+        // A terminating namespace takes no new objects, and a spec can make one invalid. Anything else is our bug.
+        if (!(error instanceof StatusError) || ![403, 422].includes(error.status)) throw error;
         synced = false;
+        if (error.status === 422) {
+          invalid.push(name);
+          continue;
+        }
       }
       applied.set(name, fingerprint(store.get(at)));
     }
@@ -237,7 +242,12 @@ export const createFakeCrossplane = (
     const ready = desired.composite?.ready === 'True';
     const reported: Condition[] = [
       ...conditions,
-      { type: 'Synced', status: synced ? 'True' : 'False', reason: synced ? 'ReconcileSuccess' : 'ReconcileError' },
+      {
+        type: 'Synced',
+        status: synced ? 'True' : 'False',
+        reason: synced ? 'ReconcileSuccess' : 'ReconcileError',
+        ...(invalid.length > 0 && { message: `Unsynced resources: ${invalid.slice(0, 3).join(', ')}` }),
+      },
       { type: 'Ready', status: ready ? 'True' : 'False', reason: ready ? 'Available' : 'Creating' },
     ];
     const stamped = reported.map((condition) => {
