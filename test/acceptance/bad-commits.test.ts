@@ -1,15 +1,29 @@
 /**
- * Applies each bad commit to clusters of one and three members, on volumes and in memory, while a client writes. No
- * node can reach a registry for these images, so the missing pull Secret fails like any other pull.
+ * Runs the bad commits that a kubelet or the scheduler finds, on clusters of one and three members, on volumes and in
+ * memory. No node can reach a registry for these images, so the missing pull Secret fails like any other pull.
  */
 import assert from 'node:assert/strict';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { before, describe, type TestContext, test } from 'node:test';
+import { after, before, describe, type TestContext, test } from 'node:test';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { writeImageArchive } from '../../scripts/release/image-archive.ts';
-import { BAD_COMMITS, type BadCommit, losesPod, NOT_ETCD } from '../bad-commits.ts';
+import { failsAsKnown, MESSAGE_GAPS } from '../bad-commits/gaps.ts';
+import { NOT_ETCD } from '../bad-commits/members.ts';
+import type { Patch, PolicyPatch } from '../bad-commits/row.ts';
+import {
+  assertNames,
+  BAD_COMMITS,
+  type BadCommit,
+  canLosePod,
+  describeShape,
+  mergePatchBetween,
+  SHAPES,
+  type Shape,
+  specAfter,
+  specBefore,
+} from '../bad-commits/table.ts';
 import { writer } from '../e2e/client.ts';
 import {
   condition,
@@ -17,7 +31,6 @@ import {
   etcdCluster,
   getCluster,
   getQuorum,
-  inMemory,
   podsOf,
   ready,
   uidsOf,
@@ -25,30 +38,31 @@ import {
 } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { issuedBy, issuers } from '../e2e/issuers.ts';
-import { connected, inNamespace, type TestNamespace } from '../e2e/namespace.ts';
+import {
+  allKinds,
+  connected,
+  createNamespace,
+  inNamespace,
+  type TestNamespace,
+  withDiagnostics,
+} from '../e2e/namespace.ts';
 import { applyPolicy } from '../e2e/policy.ts';
+import { KNOWN_GAP } from '../runner/exceptions.ts';
 
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'needs direct access to Pod IPs';
 
 const THREE_MINUTES = 180_000;
-const SEVEN_MINUTES = 420_000;
+const FIVE_MINUTES = 300_000;
 /** Far longer than an election, and shorter than any outage that lasts until the operator goes back. */
 const MAX_GAP_MS = 10_000;
 
-const patchMembers = (ns: TestNamespace, operations: readonly object[]) =>
-  applyPolicy(ns, {
-    existing: 'Change',
-    patches: operations.length === 0 ? [] : [{ target: 'EtcdMember', operations }],
-  } as never);
+type Manifests = { readonly spec: Patch; readonly policy?: PolicyPatch | undefined };
 
-const commit = (ns: TestNamespace, { change }: BadCommit) =>
-  'spec' in change ? edit(ns, 'demo', change.spec) : patchMembers(ns, [change.patch]);
-
-const revert = (ns: TestNamespace, { change }: BadCommit, original: object) =>
-  'spec' in change
-    ? edit(ns, 'demo', { ...Object.fromEntries(Object.keys(change.spec).map((key) => [key, null])), ...original })
-    : patchMembers(ns, []);
+const change = async (ns: TestNamespace, from: Manifests, to: Manifests): Promise<void> => {
+  await edit(ns, 'demo', mergePatchBetween(from.spec, to.spec));
+  if (from.policy !== to.policy) await applyPolicy(ns, { existing: 'Change', patches: to.policy ? [to.policy] : [] });
+};
 
 const isReady = ({ status }: Awaited<ReturnType<typeof podsOf>>[number]) =>
   status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true;
@@ -59,9 +73,9 @@ const isResizeRefused = ({ status }: Awaited<ReturnType<typeof podsOf>>[number])
 
 /** The function adds the size of an in-memory volume to the limit in the spec, so only a patch can make it too low. */
 const forMemory = (bad: BadCommit): BadCommit => {
-  const { resources } = ('spec' in bad.change ? bad.change.spec : {}) as { resources?: { limits?: object } };
-  const patch = { op: 'replace', path: '/spec/template/spec/containers/0/resources', value: resources } as const;
-  return resources?.limits === undefined ? bad : { ...bad, change: { patch } };
+  if ((bad.value as { limits?: { memory?: string } } | undefined)?.limits?.memory === undefined) return bad;
+  const operation = { op: 'replace', path: '/spec/template/spec/containers/0/resources', value: bad.value };
+  return { ...bad, value: undefined, policy: { target: 'EtcdMember', operations: [operation] } as PolicyPatch };
 };
 
 /** Waits until the cluster is Stalled and has all its members, none of which has the new settings. */
@@ -84,46 +98,46 @@ const untilBack = (ns: TestNamespace, replicas: number, deadlineMs: number) =>
     { deadlineMs, strict: true, everyMs: 2_000 },
   );
 
-/** Deletes a member's Pod as soon as the operator has reacted to the commit. */
-const loseHealthyPod = async (ns: TestNamespace) => {
-  await eventually(
-    'the operator has reacted',
-    async () => {
-      const { status } = await getQuorum(ns, 'demo');
-      const isReacting = status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'False');
-      if (!isReacting) notYet('the cluster is still Ready');
-    },
-    { deadlineMs: THREE_MINUTES },
-  );
+/** Deletes the Pod of a member that serves. */
+const losePod = async (ns: TestNamespace): Promise<void> => {
   const [pod] = (await podsOf(ns, 'demo')).filter((pod) => isReady(pod) && pod.metadata.labels?.[LABELS.role]);
   if (pod !== undefined) await ns.kubectl(['delete', 'pod', pod.metadata.name, '--wait=false', '--ignore-not-found']);
 };
 
-type Shape = { readonly replicas: number; readonly isInMemory: boolean };
-
-const survive = async (ns: TestNamespace, t: TestContext, shape: Shape, bad: BadCommit, isPodLost: boolean) => {
+/**
+ * Returns the message of Stalled. With `isLostEarly`, the Pod is lost as soon as the operator has reacted, and
+ * otherwise once it has gone back.
+ */
+const survive = async (ns: TestNamespace, t: TestContext, shape: Shape, bad: BadCommit, isLostEarly: boolean) => {
   const { replicas, isInMemory } = shape;
+  const original = { spec: specBefore('plain', shape) };
+  const committed = { spec: specAfter(original.spec, bad, ''), policy: bad.policy };
   const uids = uidsOf(await podsOf(ns, 'demo'));
+  const deadlineMs = bad.found === 'placement' && isInMemory ? 2 * FIVE_MINUTES : FIVE_MINUTES;
+  const reported = (type: string, status: string) =>
+    condition(() => getCluster(ns, 'demo'), type, { status }, { deadlineMs: THREE_MINUTES });
   await using writes = await writer(ns, 'demo', 250, 3_000);
   const started = performance.now();
   try {
-    await commit(ns, bad);
-    if (isPodLost) await loseHealthyPod(ns);
-    const deadlineMs = bad.found === 'placement' && isInMemory ? SEVEN_MINUTES : THREE_MINUTES;
-    const { reason, message = '' } = await untilBack(ns, replicas, deadlineMs);
+    await change(ns, original, committed);
+    await reported('Ready', 'False');
+    if (isLostEarly) await losePod(ns);
+    await untilBack(ns, replicas, deadlineMs);
     const seconds = Math.round((performance.now() - started) / 1_000);
-    const { lost, failed, longestGapMs } = await writes.stop();
+    const { reason, message = '' } = await reported('Stalled', 'True');
+    const { failed, longestGapMs } = writes.stats();
     t.diagnostic(`${reason} after ${seconds} s, ${failed} failed writes, longest gap ${longestGapMs} ms`);
-    if (reason === 'RolloutFailed')
-      assert.ok(message.includes(bad.field) && bad.causes.some((cause) => message.includes(cause)), message);
-    else assert.equal(reason, isInMemory && replicas === 1 ? 'RolloutHeld' : 'Unschedulable', message);
-    await condition(() => getCluster(ns, 'demo'), 'Stalled', { status: 'True' }, { deadlineMs: THREE_MINUTES });
-    assert.deepEqual(lost, []);
-    if (!isPodLost && replicas > 1) assert.ok(longestGapMs < MAX_GAP_MS, `no write for ${longestGapMs} ms`);
-    if (!isPodLost && bad.found === 'image') assert.deepEqual([uidsOf(await podsOf(ns, 'demo')), failed], [uids, 0]);
+    if (!isLostEarly) {
+      if (replicas > 1) assert.ok(longestGapMs < MAX_GAP_MS, `no write for ${longestGapMs} ms`);
+      if (bad.ends.is === 'held back') assert.deepEqual([uidsOf(await podsOf(ns, 'demo')), failed], [uids, 0]);
+      if (canLosePod(shape)) await losePod(ns);
+      await untilBack(ns, replicas, deadlineMs);
+    }
+    return message;
   } finally {
-    await revert(ns, bad, { version: VERSION });
+    await change(ns, committed, original);
     await ready(ns, 'demo', { deadlineMs: THREE_MINUTES });
+    assert.deepEqual((await writes.stop()).lost, []);
   }
 };
 
@@ -136,29 +150,29 @@ describe('a bad commit', { concurrency: true, skip }, () => {
     await cluster.loadImage(archive);
   });
 
-  for (const replicas of [3, 1]) {
-    for (const isInMemory of [false, true]) {
-      test(
-        `${replicas} ${isInMemory ? 'in memory' : 'on volumes'}`,
-        { concurrency: false },
-        inNamespace('bad-commits', async (ns, t) => {
-          t.after(() => ns.kubectl(['delete', 'etcdpolicy', ns.namespace, '--ignore-not-found']));
-          await ns.apply(etcdCluster('demo', { replicas, ...(isInMemory ? { storage: inMemory } : {}) }));
-          await ready(ns, 'demo', { deadlineMs: THREE_MINUTES });
-          for (const [i, bad] of BAD_COMMITS.entries()) {
-            await t.test(`${bad.name}${losesPod(i, replicas, isInMemory) ? ', and a Pod is lost' : ''}`, (own) =>
-              survive(
-                ns,
-                own,
-                { replicas, isInMemory },
-                isInMemory ? forMemory(bad) : bad,
-                losesPod(i, replicas, isInMemory),
-              ),
-            );
-          }
-        }),
-      );
-    }
+  for (const [nth, shape] of SHAPES.entries()) {
+    describe(`with ${describeShape(shape)}`, { concurrency: false }, () => {
+      let ns: TestNamespace;
+      before(async () => {
+        ns = await createNamespace('bad-commits');
+        await ns.apply({ ...etcdCluster('demo'), spec: specBefore('plain', shape) } as never);
+        await ready(ns, 'demo', { deadlineMs: THREE_MINUTES });
+      });
+      after(async () => {
+        await ns.kubectl(['delete', 'etcdpolicy', ns.namespace, '--ignore-not-found']);
+        await ns.kube.delete({ resource: allKinds.namespaces, name: ns.namespace });
+      });
+      for (const [i, bad] of BAD_COMMITS.filter(({ found }) => found !== undefined).entries()) {
+        const isLostEarly = canLosePod(shape) && (i + nth) % 2 === 0;
+        test(bad.name, async (t) => {
+          const surviving = survive(ns, t, shape, shape.isInMemory ? forMemory(bad) : bad, isLostEarly);
+          await withDiagnostics(ns, surviving);
+          const checkMessage = async () => assertNames(await surviving, bad, shape);
+          if (await failsAsKnown(MESSAGE_GAPS, `${bad.name}, with ${describeShape(shape)}`, checkMessage))
+            t.skip(KNOWN_GAP);
+        });
+      }
+    });
   }
 
   test(

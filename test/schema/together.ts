@@ -8,10 +8,10 @@ import { findFiles, schemaTests } from '../runner/suites.ts';
 import { shareApiServer } from './apiserver.ts';
 
 /** These files install admission policies, which would refuse objects of the other files. */
-const WITH_POLICIES = /^(guard|.*policy)\.test\.ts$/;
+const WITH_POLICIES = /^(bad-commits|guard|.*policy)\.test\.ts$/;
 
-/** These files check the definitions and their descriptions, which are the same with every version of Kubernetes. */
-const VERSION_INDEPENDENT = /^(definitions|schema)\.test\.ts$/;
+/** These files check the definitions, their descriptions and their rules, which are the same with every version of Kubernetes. */
+const VERSION_INDEPENDENT = /^(bad-commits|definitions|schema)\.test\.ts$/;
 
 /**
  * Runs either the files with admission policies or all others. So the two groups can run at the same time.

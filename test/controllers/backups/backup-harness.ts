@@ -5,33 +5,23 @@
 import assert from 'node:assert/strict';
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.js';
-import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type {
   EtcdSnapshotSchedule,
   EtcdSnapshotScheduleSpec,
 } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { ANNOTATIONS, API_VERSION, LABELS, MEMBER_FINALIZER, ROLE_VOTER } from '../../../api/names.ts';
-import { computeScheduleTimes } from '../../../runtime/adapters/calendar.ts';
-import { type Cache, clusterKey } from '../../../runtime/controllers/context.ts';
 import { hasTerminated } from '../../../runtime/controllers/observe/helper-pods.ts';
 import { reconcileLastSnapshot } from '../../../runtime/controllers/snapshots/last-snapshots.ts';
-import {
-  reconcileSchedule,
-  type ScheduleContext,
-  scheduleKind,
-} from '../../../runtime/controllers/snapshots/schedules.ts';
+import { reconcileSchedule, scheduleKind } from '../../../runtime/controllers/snapshots/schedules.ts';
 import { snapshotKind } from '../../../runtime/controllers/snapshots/snapshot-jobs.ts';
 import { reconcileSnapshot } from '../../../runtime/controllers/snapshots/snapshots.ts';
-import type { LastSnapshotContext } from '../../../runtime/controllers/snapshots/store-secrets.ts';
-import { SNAPSHOT_OF_LABEL } from '../../../runtime/core/snapshots/agent-job.ts';
 import type { ProofReport } from '../../../runtime/core/snapshots/proof-plan.ts';
 import type { AgentReport } from '../../../runtime/core/snapshots/snapshot-plan.ts';
-import { DEFAULT_INSTALLATION } from '../../../runtime/core/store/installation.ts';
 import { artifactKey, type SnapshotManifest } from '../../../runtime/core/store/manifest.ts';
 import { type Kube, type KubeObject, type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
-import type { SecretView } from '../../../runtime/ports/secrets.ts';
 import { kubeInProcess } from '../../fakes/fake-kube-in-process.ts';
 import { fakeKubeStore } from '../../fakes/fake-kube-store.ts';
+import { createBackupContext } from './backup-context.ts';
 
 export const NAMESPACE = 'team-a';
 export const CLUSTER = 'demo';
@@ -53,15 +43,6 @@ export const createBackupHarness = (start: string) => {
   store.put(resources.namespaces, { metadata: { name: NAMESPACE }, status: { phase: 'Active' } });
   const list = <T extends KubeObject>(resource: Resource<T>): Stored<T>[] =>
     store.list(resource, NAMESPACE) as unknown as Stored<T>[];
-  const cache = <T extends KubeObject>(
-    resource: Resource<T>,
-    index: (object: Stored<T>) => string | undefined,
-  ): Cache<T> => ({
-    get: (namespace, name) => store.get({ resource, namespace, name }) as unknown as Stored<T> | undefined,
-    byIndex: (key) =>
-      list(resource).filter((object) => clusterKey({ namespace: NAMESPACE, name: index(object) ?? '' }) === key),
-    observe: () => undefined,
-  });
 
   const writes: string[] = [];
   const events: string[] = [];
@@ -86,55 +67,16 @@ export const createBackupHarness = (start: string) => {
       interceptWrite(`delete ${ref.resource.plural} ${ref.name}`, () => direct.delete(ref, options)),
   };
 
-  const byLabel = ({ metadata }: Stored<KubeObject>) => metadata.labels?.[LABELS.cluster];
-  const byClusterRef = ({ spec }: Stored<EtcdSnapshot> | Stored<EtcdSnapshotSchedule>) => spec.clusterRef.name;
-  const podsWith = (label: string) =>
-    list(resources.pods).filter(({ metadata }) => metadata.labels?.[label] !== undefined);
-  const secretView = (namespace: string, name: string): SecretView => {
-    const secret = cache(resources.secrets, byLabel).get(namespace, name);
-    return secret === undefined ? { is: 'absent' } : { is: 'there', secret };
-  };
   const watchedSecrets = new Map<string, readonly string[]>();
-  const ctx: ScheduleContext & LastSnapshotContext = {
+  const ctx = createBackupContext({
+    store,
     kube,
-    storeSecrets: {
-      follow: async (cluster, namespace, names) => {
-        watchedSecrets.set(cluster, names);
-        return new Map(names.map((name) => [name, secretView(namespace, name)]));
-      },
-      get: secretView,
-      keep: () => undefined,
-      forget: (cluster) => void watchedSecrets.delete(cluster),
-    },
-    keySecrets: {
-      follow: async (_, namespace, names) => new Map(names.map((name) => [name, secretView(namespace, name)])),
-      get: secretView,
-      forget: () => undefined,
-    },
-    secrets: { get: () => ({ is: 'absent' }), keep: () => undefined },
-    clock: { now: () => now } as ScheduleContext['clock'],
-    log: { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} },
+    now: () => now,
     recordEvent: ({ kind, name }, { reason }) => {
       events.push(`${kind} ${name} ${reason}`);
     },
-    caches: {
-      etcdClusters: cache(resources.etcdclusters, ({ metadata }) => metadata.name),
-      quorums: cache(resources.etcdquorums as never, byLabel) as ScheduleContext['caches']['quorums'],
-      members: cache(resources.etcdmembers as never, byLabel) as ScheduleContext['caches']['members'],
-      pods: { ...cache(resources.pods, byLabel), list: () => podsWith(LABELS.member) },
-      archivers: { ...cache(resources.pods, byLabel), byIndex: () => podsWith(LABELS.archiver) },
-      nodes: cache(resources.nodes, byLabel),
-      jobs: cache(resources.jobs, ({ metadata }) => metadata.labels?.[SNAPSHOT_OF_LABEL]),
-      snapshots: cache(snapshotKind, byClusterRef),
-      schedules: cache(scheduleKind, byClusterRef),
-    },
-    agentImage: 'agent:1',
-    installation: DEFAULT_INSTALLATION,
-    askProgress: async () => undefined,
-    askArchiver: async () => undefined,
-    archives: new Map(),
-    timesOf: computeScheduleTimes,
-  };
+    watchedSecrets,
+  });
 
   store.put(resources.etcdquorums, {
     apiVersion: API_VERSION,

@@ -1,76 +1,30 @@
-/** A change with which members cannot run stops at most one of them, and only until the operator has undone it. */
+/** Bad commits that meet other events. The table in ../bad-commits has the mistakes by themselves. */
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, IMAGE_CHECK_ROLE, LABELS } from '../../../api/names.ts';
 import { findCondition } from '../../../functions/composing/conditions.ts';
 import { POLICY_CRD } from '../../../functions/policy/pipeline.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { BAD_COMMITS, type BadCommit, losesPod, NOT_ETCD } from '../../bad-commits.ts';
 import { createCa } from '../../e2e/own-secrets.ts';
 import { StatusError } from '../../fakes/fake-kube-store.ts';
-import type { PodFailure } from '../../fakes/fake-kubelet.ts';
 import type { Cases } from '../../in-worker.ts';
+import { CRDS, failureOf, OUT_OF_MEMORY } from '../bad-commits/platform.ts';
 import { assertCanary, withCluster } from '../canary.ts';
-import { CLUSTER, type Harness } from '../harness.ts';
+import type { Harness } from '../harness.ts';
 import { fullTls, putCertificates, reissueCertificates } from '../security/tls-secrets.ts';
 
 const IN_MEMORY = { storage: { medium: 'Memory', size: '256Mi' } };
 const LOW_LIMIT = { resources: { limits: { memory: '8Mi' } } };
-const OUT_OF_MEMORY = { exit: { exitCode: 137, reason: 'OOMKilled', terminationMessage: '' } };
-const UNPULLABLE = { waiting: { reason: 'ImagePullBackOff', message: 'not found' } };
-const CRDS = {
-  group: 'apiextensions.k8s.io',
-  version: 'v1',
-  plural: 'customresourcedefinitions',
-  kind: 'CustomResourceDefinition',
-  namespaced: false,
-};
-
 const limitOf = ({ spec }: Pod) => spec?.containers[0]?.resources?.limits?.memory;
-
-/** What the real components do to a Pod with one of the mistakes. */
-const failureOf = (pod: Pod): PodFailure | undefined => {
-  const [etcd, sidecar] = pod.spec?.containers ?? [];
-  const { cpu, memory } = etcd?.resources?.requests ?? {};
-  if (/\.99$|\.invalid\//.test(etcd?.image ?? '')) return UNPULLABLE;
-  if (etcd?.image?.startsWith(NOT_ETCD))
-    return { exit: { exitCode: 128, reason: 'StartError', terminationMessage: 'no etcd' } };
-  if (cpu === '50' || memory === '900Gi' || pod.spec?.nodeSelector !== undefined) return { unschedulable: true };
-  if (['8Mi', '264Mi'].includes(limitOf(pod) ?? '')) return OUT_OF_MEMORY;
-  if (pod.metadata?.annotations?.[ANNOTATIONS.config]?.includes('9999999999999h'))
-    return { exit: { exitCode: 1, terminationMessage: '{"level":"warn","msg":"failed to verify flags"}' } };
-  return sidecar && { sidecar: true };
-};
 
 const isImageCheck = ({ metadata }: Pod) => metadata?.labels?.[LABELS.role] === IMAGE_CHECK_ROLE;
 const memberPods = ({ pods }: Harness) => pods.filter((pod) => !isImageCheck(pod));
-const uids = (harness: Harness) => memberPods(harness).map(({ metadata }) => metadata.uid);
 const conditionOf = ({ etcdCluster }: Harness, type: Parameters<typeof findCondition>[1]) =>
   findCondition(etcdCluster, type);
 
 const prepare = (harness: Harness) => {
   harness.store.put(CRDS, POLICY_CRD);
   harness.kubelet.failPods(failureOf);
-};
-
-const patchMembers = (harness: Harness, operations: readonly object[]) => {
-  const patches = operations.length === 0 ? [] : [{ target: 'EtcdMember', operations }];
-  harness.store.put(resources.etcdpolicies, {
-    metadata: { name: 'bad' },
-    spec: { mode: 'Enforce', existing: 'Change', patches },
-  } as never);
-  // The harness does not run the controller that admits clusters to a policy's wave.
-  harness.change(resources.etcdquorums, CLUSTER, ({ metadata }) => {
-    metadata.annotations = { ...metadata.annotations, [ANNOTATIONS.policyWaves]: 'bad=Healthy' };
-  });
-};
-
-const commit = (harness: Harness, { change }: BadCommit) =>
-  'spec' in change ? harness.edit(change.spec) : patchMembers(harness, [change.patch]);
-
-const revert = (harness: Harness, { change }: BadCommit) => {
-  if ('patch' in change) return patchMembers(harness, []);
-  harness.edit({ ...Object.fromEntries(Object.keys(change.spec).map((key) => [key, null])), version: '3.6.16' });
 };
 
 /** Records a violation whenever two members have a mistake at the same time. */
@@ -81,11 +35,6 @@ const watchSpread = (harness: Harness) =>
       harness.violations.push(`${affected.map(({ metadata }) => metadata.name)} have the mistake`);
   });
 
-const deleteHealthyPod = (harness: Harness) => {
-  const pod = memberPods(harness).find((pod) => failureOf(pod) === undefined && !pod.metadata.deletionTimestamp);
-  if (pod !== undefined) harness.remove(resources.pods, pod.metadata.name);
-};
-
 const isWhole = (harness: Harness) =>
   harness.quorum?.status?.members === `${harness.size}/${harness.size}` &&
   harness.quorum.status.operation === undefined &&
@@ -94,46 +43,6 @@ const isWhole = (harness: Harness) =>
 
 const untilStalled = (harness: Harness, limitMs?: number) =>
   harness.until((now) => conditionOf(now, 'Stalled')?.status === 'True' && isWhole(now), 'all serve again', limitMs);
-
-const survives = (bad: BadCommit, replicas: number, inMemory: boolean, isPodLost: boolean) =>
-  withCluster(
-    { replicas, ...(inMemory ? IN_MEMORY : {}) },
-    async (harness) => {
-      const before = uids(harness);
-      watchSpread(harness);
-      commit(harness, bad);
-      await harness.advance(10_000);
-      if (isPodLost) deleteHealthyPod(harness);
-      await untilStalled(harness, bad.found === 'placement' && inMemory ? 420_000 : 180_000);
-      const { reason, message = '' } = conditionOf(harness, 'Stalled') ?? {};
-      if (reason === 'RolloutFailed') {
-        assert.ok(message.includes(bad.field) && bad.causes.some((cause) => message.includes(cause)), message);
-        assert.ok(harness.events.some((event) => event.reason === reason && event.type === 'Warning'));
-      } else assert.equal(reason, inMemory && replicas === 1 ? 'RolloutHeld' : 'Unschedulable');
-      assert.equal(conditionOf(harness, 'Ready')?.status, 'False');
-      assert.equal(harness.etcdCluster?.status?.observedGeneration, harness.etcdCluster?.metadata.generation);
-      if (bad.found === 'image' && !isPodLost) assert.deepEqual(uids(harness), before, 'no member stopped');
-
-      const restored = uids(harness);
-      await harness.advance(60_000);
-      revert(harness, bad);
-      await harness.settled();
-      assert.deepEqual(uids(harness), restored, 'the change is tried once, and its revert restarts nobody');
-      assert.deepEqual([harness.pods.filter(isImageCheck), harness.quorum?.status?.trial], [[], undefined]);
-      await assertCanary(harness);
-    },
-    prepare,
-  );
-
-const matrix = BAD_COMMITS.flatMap((bad, i) =>
-  [3, 1].flatMap((replicas) =>
-    [false, true].map((inMemory) => {
-      const isPodLost = losesPod(i, replicas, inMemory);
-      const where = `${replicas} ${inMemory ? 'in memory' : 'on volumes'}${isPodLost ? ', while a Pod is lost' : ''}`;
-      return [`survives ${bad.name} with ${where}`, survives(bad, replicas, inMemory, isPodLost)] as const;
-    }),
-  ),
-);
 
 const limits = (memory: string) => ({ resources: { limits: { memory } } });
 const hasLimit = (harness: Harness, memory: string) => harness.pods.every((pod) => limitOf(pod) === memory);
@@ -164,7 +73,7 @@ const rejectPods = (harness: Harness, isRejected: (pod: Pod) => boolean) =>
 const test = (spec: Record<string, unknown>, body: (harness: Harness) => Promise<void>) =>
   withCluster(spec, body, prepare);
 
-const others = {
+const sequences = {
   'finishes a CA rotation despite a missing tag': rotatesDespite({ version: '3.6.99' }),
   'finishes a CA rotation despite a limit that is too low': rotatesDespite(LOW_LIMIT),
   'finishes a CA rotation despite a Pod that is not admitted': rotatesDespite(limits('9Gi'), (harness) =>
@@ -316,4 +225,4 @@ const others = {
   }),
 };
 
-export const cases: Cases = new Map([...matrix, ...Object.entries(others)]);
+export const cases: Cases = new Map(Object.entries(sequences));
