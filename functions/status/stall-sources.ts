@@ -21,6 +21,7 @@ const PLACEMENT = ['affinity', 'nodeSelector', 'tolerations', 'topologySpreadCon
 /** Problems of the members' Pods, which a patch of EtcdMember can cause too. */
 const POD_FIELDS: FieldsByReason = {
   RolloutFailed: [],
+  RolloutHeld: [],
   ContainerNotCreated: [],
   OtherContainerFails: [],
   Unschedulable: ['resources', ...PLACEMENT],
@@ -36,7 +37,8 @@ const OTHER_FIELDS: FieldsByReason = {
   VolumeNotProvisioned: ['storage.size', 'storage.storageClassName'],
   VolumeNotGrown: ['storage.size'],
   SpaceExhausted: ['options.quotaBackendBytes'],
-  SecretMissing: ['tls', 'auth.rootCredentialsSecretRef'],
+  SecretMissing: ['tls', 'auth.rootCredentialsSecretRef', 'auth.jwt'],
+  ReplacementHeld: ['storage.size', 'storage.storageClassName'],
   NamesRefused: ['tls.client', 'externalService.names'],
   ExternalServiceRefused: ['externalService'],
 } satisfies { [R in Reason]?: string[] };

@@ -31,9 +31,10 @@ export const findStall = (
   if (cause !== undefined) {
     const { reason, message } = cause;
     const sources = stallSources(request, cluster, reason);
-    // The message already names the user's own fields.
-    if (!sources.some(({ policy }) => policy !== undefined)) return { condition: stalled(reason, message) };
-    return { condition: stalled(reason, withSources(message, sources)), stalledBy: { reason, sources } };
+    if (sources.some(({ policy }) => policy !== undefined))
+      return { condition: stalled(reason, withSources(message, sources)), stalledBy: { reason, sources } };
+    const isNamed = sources.some(({ field = '' }) => message.includes(field));
+    return { condition: stalled(reason, isNamed ? message : withSources(message, sources)) };
   }
   if (problem === undefined) return undefined;
   const { object, reason, message, sources } = problem;

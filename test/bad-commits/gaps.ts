@@ -14,21 +14,13 @@ const UNREPORTED = /^timed out waiting until the commit is .*, as Stalled report
 /** These rows end as they should, and pass every other check. */
 export const MESSAGE_GAPS: readonly Gap[] = [
   {
-    what: 'Stalled does not name the field of a change that is held back',
-    rows: anyOf(
-      /^(resources: .* that no node has|nodeSelector|affinity).* on volumes$/,
-      /^(resources|nodeSelector|affinity|topologySpread|options.autoCompactionRetention|a policy).* 1 in memory$/,
-      /^(priorityClassName|podMetadata.labels|\w+Metadata.annotations: the AppArmor|version: a version two)/,
-      /^storage.(size: 8Ti|storageClassName: a misspelt)/,
-    ),
+    what: 'Stalled does not name the policy whose patch is held back',
+    rows: /^a policy.* 1 in memory$/,
     failure: UNNAMED,
   },
   {
     what: 'Stalled names a Secret that cannot be used, but not the field',
-    rows: anyOf(
-      /^tls.*: a misspelt Secret for/,
-      /^auth.(rootCredentialsSecretRef.name|jwt.(secretRef.\w+|signMethod)):/,
-    ),
+    rows: anyOf(/^tls.*: a misspelt Secret for/, /^auth.jwt.(secretRef.\w+|signMethod):/),
     failure: UNNAMED,
   },
   {
