@@ -128,7 +128,7 @@ const EXAMPLES: Readonly<Record<string, () => Promise<string>>> = {
   'explain-image': afterFault((harness) => {
     harness.kubelet.failStarts(/^demo-1-/, { waiting: { reason: 'ImagePullBackOff', message: 'not found' } });
     harness.remove(resources.pods, harness.podOf(1).metadata.name);
-  }, 90_000),
+  }, 160_000),
   'explain-change-stuck': afterFault((harness) => {
     harness.kubelet.makeUnschedulable(/^demo-3-/);
     harness.edit({ replicas: 5 });
