@@ -5,6 +5,10 @@ const MIB = 1 << 20;
 /** The quota that etcd uses if none or 0 is set. */
 export const ETCD_DEFAULT_QUOTA = 2048 * MIB;
 
+/** The quota with which a member of this spec runs. */
+export const quotaOf = (spec: { readonly options?: { readonly quotaBackendBytes?: number } } | undefined): number =>
+  spec?.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA;
+
 /** The largest quota that etcd recommends. */
 export const MAX_GROWN_QUOTA = 8192 * MIB;
 

@@ -4,7 +4,7 @@
  */
 
 import type { Service } from 'kubernetes-types/core/v1.js';
-import { ETCD_DEFAULT_QUOTA } from '../../api/default-quota.ts';
+import { quotaOf } from '../../api/default-quota.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
@@ -242,7 +242,7 @@ export const simulate = (
   const objects = diffObjects(before.objects, first.objects);
   const dropsOldNames = objects.some(({ change, kind }) => change === 'Deleted' && kind === 'EndpointSlice');
   const [from, to] = [settingsOf(before.objects), settingsOf(final)];
-  const lowerQuota = from && to && quotaOf(to) < quotaOf(from) ? quotaOf(to) : undefined;
+  const lowerQuota = from && to && quotaOf(to.member) < quotaOf(from.member) ? quotaOf(to.member) : undefined;
   const remarks = [
     ...(from && to ? describeConsequences(from, to) : []),
     ...(dropsOldNames
@@ -261,8 +261,6 @@ const settingsOf = (objects: Objects): Settings | undefined => {
   const member = Object.values(objects).find(isMember)?.spec;
   return quorum && member && { quorum, member };
 };
-
-const quotaOf = ({ member }: Settings): number => member.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA;
 
 /** A rendered schedule includes what policies add to spec.backup. */
 const scheduleSpec = (objects: Rendered['objects'], key: string): EtcdSnapshotSchedule['spec'] | undefined =>

@@ -2,7 +2,7 @@
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { StorageClass } from 'kubernetes-types/storage/v1.js';
 import { KEY_OUTCOMES, type KeyResult, type KeySelection } from '../../../api/backup/keys.ts';
-import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
+import { quotaOf } from '../../../api/default-quota.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { foldResources } from '../../../api/helper-resources.ts';
 import { SNAPSHOT_APP, withNameSuffix } from '../../../api/names.ts';
@@ -92,7 +92,7 @@ export const keysJob = (options: KeysJobOptions): Job => {
   const { restore, source, sha256, keys, clusterID, endpoints, member } = options;
   const store = storeAccess(source, true, options.installation);
   const secrets = mountMemberSecrets(MEMBER_TLS_MOUNT, options.access);
-  const quotaBytes = member?.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA;
+  const quotaBytes = quotaOf(member);
   const maxTxnOps = member?.options?.maxTxnOps ?? ETCD_DEFAULT_TXN_OPS;
   const request: KeysRequest = {
     source,

@@ -240,3 +240,9 @@ export const placement = (
   createVolume,
   ...omitUndefined({ fill }),
 });
+
+/** Since when the member's status has reported it as not ready. */
+export const unreadySince = ({ member }: Slot): number | undefined => {
+  const down = member.status.conditions?.find(({ type, status }) => type === 'Ready' && status === 'False');
+  return down && Date.parse(down.lastTransitionTime);
+};

@@ -10,7 +10,7 @@ import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isSuspended, type Slot } from '../cluster/state.ts';
 import { activeSurge } from '../cluster/surge.ts';
 import { isRegainingMembers } from '../members/regaining.ts';
-import { isTerminal } from '../pods/member-predicates.ts';
+import { isTerminal, unreadySince } from '../pods/member-predicates.ts';
 import { NEW_NODE_TIMEOUT_MS } from '../pods/settings-failure.ts';
 import { hasOutdatedTrust } from '../rollout/restarts.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
@@ -56,12 +56,12 @@ export const isOfReplacedCluster = (s: ClusterState, { member: { status }, incar
   replacedClusters(s).includes(status.clusterID);
 
 /** When the member went down. If its Pod has been recreated, the Pod's creation time is used instead. */
-const downSince = (s: ClusterState, { member, pod }: Slot): Instant => {
+const downSince = (s: ClusterState, slot: Slot): Instant => {
+  const { pod } = slot;
   if (pod !== undefined && !pod.deleting) return pod.createdAt;
   // After a pause, the Ready condition's transition time would be the start of the pause.
   if (previousPhase(s) === 'Paused' || previousPhase(s) === 'Resuming') return s.observed.now;
-  const ready = member.status.conditions?.find(({ type }) => type === 'Ready');
-  return ready?.status === 'False' ? Date.parse(ready.lastTransitionTime) : s.observed.now;
+  return unreadySince(slot) ?? s.observed.now;
 };
 
 const isRestartOverdue = (s: ClusterState, slot: Slot): boolean =>

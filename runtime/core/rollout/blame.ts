@@ -1,11 +1,12 @@
 /** Decides what a failure says about a change. See docs/design/rollouts.md#blaming-a-change. */
 
+import { quotaOf } from '../../../api/default-quota.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { compare } from '../../../api/util/quantity.ts';
 import type { HarmReason } from './harm.ts';
 import type { Experiment, Revisions, Trial } from './state/experiment.ts';
-import { etcdContainer, quotaOf } from './state/revision.ts';
+import { etcdContainer } from './state/revision.ts';
 import { lowersQuota } from './state/rollout.ts';
 
 type Test = (revisions: Revisions) => boolean;

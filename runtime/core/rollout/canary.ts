@@ -10,7 +10,7 @@ import type { Step, StepOf } from '../cluster/steps.ts';
 import { hasNodeForMember } from '../cluster/surge.ts';
 import { isRegainingMembers } from '../members/regaining.ts';
 import { canUseStandIn } from '../members/stand-in.ts';
-import { checkMemberSpecs } from '../pods/member-predicates.ts';
+import { checkMemberSpecs, unreadySince } from '../pods/member-predicates.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
 import { lingeringProblems } from './harm.ts';
 import { currentTrial } from './record.ts';
@@ -73,10 +73,10 @@ const addCanaries = (s: ClusterState, rollout: Rollout, slots: readonly Slot[], 
   return recordCanaries(s, rollout, [...kept, ...names.map((name) => ({ name, was }))], `${names.join(', ')} ${why}`);
 };
 
-const isLongDown = (s: ClusterState, { member, pod, serving }: Slot): boolean => {
-  const ready = member.status.conditions?.find(({ type, status }) => type === 'Ready' && status === 'False');
+const isLongDown = (s: ClusterState, slot: Slot): boolean => {
+  const { member, pod, serving } = slot;
   const isRunning = pod?.container.state === 'running' && pod.host?.is === 'ready';
-  const since = Math.max(Date.parse(ready?.lastTransitionTime ?? ''), pod?.createdAt ?? 0);
+  const since = Math.max(unreadySince(slot) ?? s.observed.now, pod?.createdAt ?? 0);
   return !serving && isRunning && member.status.isVoter === true && s.observed.now - since >= DOWN_AFTER_MS;
 };
 

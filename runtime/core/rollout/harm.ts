@@ -6,7 +6,7 @@ import type { ObservedPod } from '../cluster/observed.ts';
 import { currentSlowness, describeSlowness } from '../cluster/slow-members.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { exitProblem } from '../pods/container-problems.ts';
-import { isTerminal } from '../pods/member-predicates.ts';
+import { isTerminal, unreadySince } from '../pods/member-predicates.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
 import { etcdContainer } from './state/revision.ts';
 
@@ -66,8 +66,7 @@ const staysUnready: Check = (s, slot, { name, container, etcd }) => {
   const { now } = s.observed;
   const { periodSeconds = 1, failureThreshold = 600 } = etcdContainer(slot.member.spec)?.startupProbe ?? {};
   const seconds = periodSeconds * failureThreshold;
-  const down = slot.member.status.conditions?.find(({ type, status }) => type === 'Ready' && status === 'False');
-  const since = Math.max(container.startedAt ?? now, down === undefined ? now : Date.parse(down.lastTransitionTime));
+  const since = Math.max(container.startedAt ?? now, unreadySince(slot) ?? now);
   if (container.ready || !couldServe(s, slot) || now - since < seconds * 1_000) return undefined;
   return etcd.known
     ? { reason: 'NotReady', message: `etcd in Pod ${name} has not become ready within ${seconds} seconds` }

@@ -1,9 +1,9 @@
 /** Rolls out spec changes to running members one at a time, and stops while a member is unhealthy. */
 
+import { quotaOf } from '../../../api/default-quota.ts';
 import { compareMinors, compareVersions, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
-
 import type { ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -13,7 +13,7 @@ import { desiredTrust } from '../pods/member-config.ts';
 import { needsRolloutToServe } from '../pods/outdated.ts';
 import { oldMemberStatuses } from '../takeover/state/old-members.ts';
 import { needsPodWithPrevious } from './state/metadata-change.ts';
-import { isOutdated, quotaOf } from './state/revision.ts';
+import { isOutdated } from './state/revision.ts';
 import { failureOf, type Rollout, soaksUntil } from './state/rollout.ts';
 
 /**

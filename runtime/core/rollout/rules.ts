@@ -1,5 +1,6 @@
 /** The rules that apply spec changes to members. */
 
+import { quotaOf } from '../../../api/default-quota.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import type { Instant } from '../cluster/fact.ts';
@@ -26,7 +27,7 @@ import {
   rolloutRefusal,
 } from './restarts.ts';
 import { findWatched } from './state/experiment.ts';
-import { isOutdated, quotaOf } from './state/revision.ts';
+import { isOutdated } from './state/revision.ts';
 import { exceedsQuota, soaksUntil } from './state/rollout.ts';
 import { SOAK_MS, servedLongEnoughAt } from './state/soak.ts';
 

@@ -1,6 +1,6 @@
 /** Checks that the old members' data fits within the new members' quota and storage. */
 
-import { ETCD_DEFAULT_QUOTA } from '../../../api/default-quota.ts';
+import { quotaOf } from '../../../api/default-quota.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { DATA_VOLUME } from '../../../api/names.ts';
 import { quantityToNumber } from '../../../api/util/quantity.ts';
@@ -23,7 +23,7 @@ export const capacityProblem = (
   // A new member receives the leader's entire database file, including free pages.
   const bytes = Math.max(...statuses.map(({ dbSize }) => Number(dbSize)));
   const prefix = `the old members' database is ${Math.ceil(bytes / MIB)} MiB`;
-  if (bytes >= (spec.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA)) {
+  if (bytes >= quotaOf(spec)) {
     return `${prefix}, which exceeds the new members' quota. Their alarm would stop all writes; increase spec.options.quotaBackendBytes`;
   }
   const storage = storageOf(spec);

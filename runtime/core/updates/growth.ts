@@ -5,10 +5,10 @@
 
 import {
   databaseLimitOfVolume,
-  ETCD_DEFAULT_QUOTA,
   fitsQuota,
   MAX_GROWN_QUOTA,
   quotaForVolume,
+  quotaOf,
   volumeForQuota,
 } from '../../../api/default-quota.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
@@ -38,14 +38,13 @@ const DEFRAGMENT_AT = 0.75;
 const MIN_GAIN = 1.1;
 
 const sizeOf = ({ spec }: ObservedMember): string => spec.volumeClaimTemplate?.spec.resources?.requests?.storage ?? '0';
-const quotaOf = ({ spec }: ObservedMember): number => spec.options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA;
 const bytesOf = (size: string): number => quantityToNumber(size) ?? 0;
 
 /** Whether the member's spec has everything that was recorded. */
 const isRendered = ({ quorum: { spec, status } }: Recorded, member: ObservedMember): boolean => {
   const { size = '0', quotaBackendBytes = 0 } = status.growth ?? {};
   const reachable = [size, spec.growUpTo ?? '0'].toSorted(compare)[0] ?? size;
-  return compare(sizeOf(member), reachable) >= 0 && quotaOf(member) >= quotaBackendBytes;
+  return compare(sizeOf(member), reachable) >= 0 && quotaOf(member.spec) >= quotaBackendBytes;
 };
 
 /** Rounds up to whole GiB, in which cloud disks come. Undefined if that is no larger than the member's volume. */
@@ -58,7 +57,7 @@ const growSize = (s: Recorded, member: ObservedMember, bytes: number, why: strin
 
 const raiseQuota = (s: Recorded, member: ObservedMember, wanted: number, why: string): Step | undefined => {
   const quotaBackendBytes = quotaForVolume(bytesOf(sizeOf(member)), wanted);
-  if (quotaBackendBytes < quotaOf(member) * MIN_GAIN) return undefined;
+  if (quotaBackendBytes < quotaOf(member.spec) * MIN_GAIN) return undefined;
   return {
     do: 'RecordGrowth',
     growth: { ...s.quorum.status.growth, quotaBackendBytes },
@@ -83,7 +82,7 @@ export const growStorage: Rule<Listed> = {
         !isRendered(s, slot.member) || isOutdated(slot) || (volumeBytes(slot) ?? 0) < bytesOf(sizeOf(slot.member)),
     );
     if (isUnderWay || s.quorum.status.operation !== undefined) return undefined;
-    const limit = Math.min(quotaOf(member), databaseLimitOfVolume(bytesOf(sizeOf(member))));
+    const limit = Math.min(quotaOf(member.spec), databaseLimitOfVolume(bytesOf(sizeOf(member))));
     const inUse = Number(first.space.inUse);
     const live = inUse - Number(uncompactedBytes(s));
     if (live >= limit * GROW_AT) {
@@ -158,7 +157,7 @@ export const growForRestore: Rule<Unbootstrapped> = {
     if (allPods(s).some(({ seed }) => seed?.problem?.reason === 'VolumeFull'))
       return growSize(s, member, 2 * bytesOf(sizeOf(member)), `the backup does not fit on ${sizeOf(member)}`);
     const { sizeBytes } = operation.recovery ?? {};
-    if (sizeBytes === undefined || member.spec.derivedQuota === true || fitsQuota(sizeBytes, quotaOf(member)))
+    if (sizeBytes === undefined || member.spec.derivedQuota === true || fitsQuota(sizeBytes, quotaOf(member.spec)))
       return undefined;
     return raiseQuota(s, member, nextQuota(0, sizeBytes), `the backup has ${formatBytes(BigInt(sizeBytes))}`);
   },

@@ -1,13 +1,12 @@
 /** Finds the volumes that `storage.replaceVolumes` applies to, and checks that the data fits on their successors. */
 
-import { databaseLimitOfVolume, fitsQuota } from '../../../api/default-quota.ts';
+import { databaseLimitOfVolume, fitsQuota, quotaOf } from '../../../api/default-quota.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
 import { spaceOf } from '../cluster/alarms.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { withoutStandIn } from '../cluster/surge.ts';
 import { hasRecordedClass, volumeRecord } from '../cluster/volume-record.ts';
-import { quotaOf } from '../rollout/state/revision.ts';
 
 const requestedSize = ({ member }: Slot): string | undefined =>
   member.spec.volumeClaimTemplate?.spec.resources?.requests?.storage;

@@ -3,7 +3,6 @@
  * last served, and the update revision is the one in the spec. Here, a revision is a member that has its spec and hashes.
  */
 
-import { ETCD_DEFAULT_QUOTA } from '../../../../api/default-quota.ts';
 import type { EtcdMemberSpec } from '../../../../api/generated/etcdmember.gen.ts';
 import { CONTAINER } from '../../../../api/names.ts';
 import type { ServedSettings } from '../../../../api/served-settings.ts';
@@ -25,8 +24,6 @@ export const etcdContainer = ({ template }: EtcdMemberSpec) =>
 
 export const otherContainers = ({ template: { spec } }: EtcdMemberSpec) =>
   [...(spec.initContainers ?? []), ...spec.containers].filter(({ name }) => name !== CONTAINER);
-
-export const quotaOf = ({ options }: EtcdMemberSpec): number => options?.quotaBackendBytes || ETCD_DEFAULT_QUOTA;
 
 export const usesTlsAlike = ({ tls: a }: EtcdMemberSpec, { tls: b }: EtcdMemberSpec): boolean =>
   (a?.client === undefined) === (b?.client === undefined) && (a?.peer === undefined) === (b?.peer === undefined);

@@ -3,7 +3,7 @@
  * in docs/design/rollouts.md#the-states-of-a-rollout.
  */
 
-import { fitsQuota } from '../../../../api/default-quota.ts';
+import { fitsQuota, quotaOf } from '../../../../api/default-quota.ts';
 
 import { compareMinors } from '../../../../api/upgrade-path.ts';
 
@@ -14,7 +14,7 @@ import type { Observed, ObservedMember } from '../../cluster/observed.ts';
 import { type Experiment, type Revisions, soakingUntil, type Trial } from './experiment.ts';
 import { lacksNewInput } from './inputs.ts';
 import type { RevisionSlot } from './revision.ts';
-import { quotaOf, runsRevision, usesTlsAlike, withCurrentRevision } from './revision.ts';
+import { runsRevision, usesTlsAlike, withCurrentRevision } from './revision.ts';
 
 /** A member that gets the update revision before it is promoted, and its state when it was chosen. */
 export type Canary = Trial['members'][number];
