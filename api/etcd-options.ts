@@ -56,9 +56,9 @@ const integerSchema = (minimum: number, maximum = Number.MAX_SAFE_INTEGER) =>
 
 const NANOSECONDS: Readonly<Record<string, number>> = { ms: 1e6, s: 1e9, m: 60e9, h: 3_600e9 };
 /** At most two parts of three digits, so that the sum in nanoseconds is an exact JSON number. */
-const DURATION = '^([0-9]{1,3}(ms|s|m|h)){1,2}$';
+export const DURATION = '^([0-9]{1,3}(ms|s|m|h)){1,2}$';
 
-const toNanoseconds = (value: string): number =>
+export const toNanoseconds = (value: string): number =>
   [...value.matchAll(/(\d+)([a-z]+)/g)].reduce(
     (sum, [, count, unit = '']) => sum + Number(count) * (NANOSECONDS[unit] ?? 0),
     0,
@@ -319,7 +319,7 @@ export const ETCD_OPTIONS = {
 /** The options that are set, in table order so that equal options produce identical files. */
 export const configuredOptions = (options: EtcdMemberOptions = {}) =>
   Object.entries<EtcdOption>(ETCD_OPTIONS).flatMap(([name, option]) => {
-    const value = options[name as keyof EtcdMemberOptions];
+    const value = options[name as keyof typeof ETCD_OPTIONS];
     return value === undefined ? [] : [{ name, option, value }];
   });
 
@@ -336,7 +336,7 @@ export const configEntry = (
 /** The flags that set an option in `spec.extraArgs`. Each is accepted for every version of etcd. */
 export const flagsOf = ({ key, keyByMinor = {} }: EtcdOption): readonly string[] => [key, ...Object.values(keyByMinor)];
 
-/** The option that a flag sets, and its value, which may be invalid. Undefined if the flag is not supported. */
+/** The option that a flag sets, and its value, which may be invalid. Undefined if it sets none. */
 export const parseFlag = (
   flag: string,
   text: string,
@@ -369,10 +369,4 @@ export const isValidOptionValue = ({ schema, range, needsOneOf }: EtcdOption, va
   if (schema.type !== 'string') return false;
   if ('enum' in schema) return schema.enum.includes(value);
   return new RegExp(schema.pattern).test(value) && (range === undefined || isWithin(value, range));
-};
-
-/** Flags that are always set to these values. cozystack/etcd-operator manifests may repeat them in `spec.extraArgs`. */
-export const FIXED_FLAGS: Readonly<Record<string, string>> = {
-  'experimental-initial-corrupt-check': 'true',
-  'strict-reconfig-check': 'true',
 };

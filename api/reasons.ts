@@ -232,7 +232,7 @@ export const REASONS = {
   // Problems in etcd
   EtcdRefused:
     'etcd rejected a request from the operator or did not confirm it in time. The operator will retry. See the message for details.',
-  OptionsRefused: 'etcd does not accept these options. Correct spec.options.',
+  OptionsRefused: 'etcd does not accept these options. Correct spec.options or spec.extraArgs.',
   VersionUnsupported:
     'This etcd version is older than the data, or is not supported by the operator. Set spec.version as described in the message.',
   OutOfMemory: 'etcd was OOM-killed. Increase resources.limits.memory in the spec.',

@@ -25,6 +25,7 @@ export const restartRelevantSpec = ({ template, options, version, jwt }: EtcdMem
   return {
     version,
     ...(jwt && { jwt }),
+    ...(options?.extraArgs && { extraArgs: options.extraArgs }),
     // Without a retention etcd never compacts, so the mode does not matter.
     options: others.autoCompactionRetention === undefined ? others : { ...others, autoCompactionMode },
     spec: {

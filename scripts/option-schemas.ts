@@ -1,12 +1,23 @@
 /** Writes the schemas of etcd's options from api/etcd-options.ts into the definitions of EtcdCluster and EtcdMember. */
 import { Document, isCollection, parseDocument, type Range, visit, YAMLMap } from 'yaml';
-import { durationRule, ETCD_OPTIONS, type EtcdOption, FIXED_FLAGS, flagsOf } from '../api/etcd-options.ts';
+import { EXTRA_FLAGS, FIXED_FLAGS, flagPattern, REFUSED_FLAGS } from '../api/etcd-flags.ts';
+import { durationRule, ETCD_OPTIONS, type EtcdOption, flagsOf } from '../api/etcd-options.ts';
 
-const DEFINITIONS = ['xrds/etcdcluster.yaml', 'runtime/crds/etcdmember.yaml'];
+const MEMBER = 'runtime/crds/etcdmember.yaml';
+const DEFINITIONS = ['xrds/etcdcluster.yaml', MEMBER];
 const SPEC = ['spec', 'versions', 0, 'schema', 'openAPIV3Schema', 'properties', 'spec'];
 const LINE_WIDTH = 120;
 
 const SCHEMAS = Object.fromEntries(Object.entries(ETCD_OPTIONS).map(([option, { schema }]) => [option, schema]));
+
+const MEMBER_SCHEMAS = {
+  ...SCHEMAS,
+  extraArgs: {
+    type: 'object',
+    description: "The flags from the EtcdCluster's spec.extraArgs that have no field here, without experimental-.",
+    additionalProperties: { type: 'string', description: 'Flag value.' },
+  },
+};
 
 const toIndentedYaml = (column: number, value: unknown): string => {
   const schemas = new Document(value);
@@ -33,10 +44,11 @@ export const withOptions = (path: string, definition: string): string => {
   if (!DEFINITIONS.includes(path)) return definition;
   const options = parseDocument(definition).getIn([...SPEC, 'properties', 'options', 'properties'], true);
   if (!(options instanceof YAMLMap) || !options.range) throw new Error(`${path}: spec.options has no properties`);
-  const unknownOptions = options.items.map(({ key }) => String(key)).filter((option) => !(option in ETCD_OPTIONS));
+  const schemas = path === MEMBER ? MEMBER_SCHEMAS : SCHEMAS;
+  const unknownOptions = options.items.map(({ key }) => String(key)).filter((option) => !(option in schemas));
   if (unknownOptions.length > 0)
     throw new Error(unknownOptions.map((option) => unknownOptionMessage(path, option)).join('\n'));
-  return replaceRange(definition, options.range, SCHEMAS);
+  return replaceRange(definition, options.range, schemas);
 };
 
 const allowedValue = (flag: string, { schema, range, needsOneOf }: EtcdOption): string => {
@@ -55,15 +67,30 @@ const allowedValue = (flag: string, { schema, range, needsOneOf }: EtcdOption): 
 
 const quotedList = (texts: readonly string[]): string => `[${texts.map((text) => `'${text}'`).join(', ')}]`;
 
+const anyOf = (texts: readonly string[]): string => texts.join(', ').replace(/, (?!.*,)/, ' or ');
+
 /** The validation rules of `spec.extraArgs`. */
 const flagRules = (): readonly { readonly rule: string; readonly message: string }[] => {
   const options = Object.values<EtcdOption>(ETCD_OPTIONS);
-  const flags = options.map(({ key }) => key);
+  const exact = [...options.flatMap(flagsOf), ...Object.keys(FIXED_FLAGS)];
+  const others = [...Object.keys(EXTRA_FLAGS), ...REFUSED_FLAGS.flatMap(({ flags }) => flags)];
   return [
     {
-      rule: `self.all(flag, flag in ${quotedList([...options.flatMap(flagsOf), ...Object.keys(FIXED_FLAGS)])})`,
-      message: `spec.extraArgs supports only ${flags.join(', ')}; remove the other flags, which cannot be set. Use spec.tls for certificates and spec.auth for passwords`,
+      rule: `self.all(flag, flag in ${quotedList(exact)} || flag.matches('${flagPattern(others)}'))`,
+      message:
+        'spec.extraArgs has a key that is not a flag of etcd 3.5 to 3.7; check its spelling, and leave out the leading dashes',
     },
+    ...REFUSED_FLAGS.map(({ flags, because }) => ({
+      rule: `self.all(flag, !flag.matches('${flagPattern(flags)}'))`,
+      message: `spec.extraArgs cannot set ${anyOf(flags)}, because ${because}`,
+    })),
+    ...[...Map.groupBy(Object.entries(EXTRA_FLAGS), ([, { type }]) => type)].map(([type, entries]) => {
+      const flags = entries.map(([flag]) => flag);
+      return {
+        rule: `self.all(flag, !flag.matches('${flagPattern(flags)}') || self[flag].matches('${type.pattern}'))`,
+        message: `spec.extraArgs has an invalid ${anyOf(flags)}; use ${type.expected}`,
+      };
+    }),
     ...options.flatMap((option) =>
       flagsOf(option).map((flag) => ({
         rule: `!('${flag}' in self) || (${allowedValue(flag, option)})`,

@@ -261,6 +261,14 @@ spec:
                     !self.?extraArgs[?'cipher-suites'].hasValue() || self.extraArgs['cipher-suites'].contains('_ECDSA_'))
                   fieldPath: .options.cipherSuites
                   message: spec.options.cipherSuites has no suite for the ECDSA keys of spec.tls.managed; add one
+                # etcd would ignore them without a warning.
+                - rule: >-
+                    !has(self.extraArgs) || !self.version.startsWith('3.5.') || self.extraArgs.all(flag,
+                    !flag.matches('^(experimental-)?(feature-gates|log-format|warning-unary-request-duration)$'))
+                  fieldPath: .extraArgs
+                  message: >-
+                    spec.extraArgs has feature-gates, log-format or warning-unary-request-duration, which etcd 3.5
+                    lacks; remove the flag, or raise spec.version
                 # With TLS, Go's HTTP server owns the connections instead of gRPC. extraArgs is exempt, so that manifests
                 # for cozystack/etcd-operator behave as they did there.
                 - rule: >-
@@ -2289,11 +2297,11 @@ spec:
                         electionTimeoutMilliseconds, which etcd would reject, is lowered to that.
                 extraArgs:
                   type: object
-                  maxProperties: 32
+                  maxProperties: 64
                   description: >-
-                    etcd configuration by flag name, for compatibility with cozystack/etcd-operator manifests. Limited
-                    to flags that have an equivalent in options, which takes precedence.
-                  # npm run generate writes these from api/etcd-options.ts.
+                    etcd flags by name, without the leading dashes. Accepts all except those that the operator sets or
+                    that endanger data or security. If a flag has a field in options, that takes precedence.
+                  # npm run generate writes these from api/etcd-options.ts and api/etcd-flags.ts.
                   x-kubernetes-validations:
                     - rule: >-
                         self.all(flag, flag in ['quota-backend-bytes', 'auto-compaction-mode',
@@ -2302,14 +2310,127 @@ spec:
                         'experimental-watch-progress-notify-interval', 'tls-min-version', 'cipher-suites',
                         'auth-token-ttl', 'grpc-keepalive-interval', 'grpc-keepalive-timeout',
                         'grpc-keepalive-min-time', 'backend-bbolt-freelist-type', 'metrics', 'heartbeat-interval',
-                        'experimental-initial-corrupt-check', 'strict-reconfig-check'])
+                        'experimental-initial-corrupt-check', 'strict-reconfig-check', 'pre-vote', 'logger'] ||
+                        flag.matches('^(experimental-)?(backend-batch-interval|backend-batch-limit|bcrypt-cost|bootstrap-defrag-threshold-megabytes|compact-hash-check-enabled|compact-hash-check-time|compaction-batch-limit|compaction-sleep-interval|corrupt-check-time|cors|distributed-tracing-address|distributed-tracing-sampling-rate|distributed-tracing-service-name|enable-distributed-tracing|enable-grpc-gateway|enable-lease-checkpoint|enable-lease-checkpoint-persist|enable-pprof|host-whitelist|initial-election-tick-advance|log-format|max-concurrent-streams|max-snapshots|max-wals|snapshot-catchup-entries|stop-grpc-service-on-defrag|tls-max-version|txn-mode-write-with-shared-buffer|warning-apply-duration|warning-unary-request-duration|feature-gates|name|initial-cluster.*|discovery.*|max-learners|downgrade-check-time|config-file|listen-.*|.*advertise-.*|socket-reuse-.*|data-dir|wal-dir|cert-file|key-file|trusted-ca-file|client-.*|peer-.*|auto-tls|self-signed-cert-validity|auth-token|log-outputs|enable-log-rotation|log-rotation-config-json|unsafe-no-fsync|force-new-cluster|enable-v2.*|v2-deprecation|proxy.*|memory-mlock|raft-read-timeout|raft-write-timeout|distributed-tracing-instance-id)$'))
                       message: >-
-                        spec.extraArgs supports only quota-backend-bytes, auto-compaction-mode,
-                        auto-compaction-retention, snapshot-count, max-request-bytes, log-level, election-timeout,
-                        max-txn-ops, watch-progress-notify-interval, tls-min-version, cipher-suites, auth-token-ttl,
-                        grpc-keepalive-interval, grpc-keepalive-timeout, grpc-keepalive-min-time,
-                        backend-bbolt-freelist-type, metrics, heartbeat-interval; remove the other flags, which cannot
-                        be set. Use spec.tls for certificates and spec.auth for passwords
+                        spec.extraArgs has a key that is not a flag of etcd 3.5 to 3.7; check its spelling, and leave
+                        out the leading dashes
+                    - rule: >-
+                        self.all(flag,
+                        !flag.matches('^(experimental-)?(name|initial-cluster.*|discovery.*|max-learners|downgrade-check-time|config-file)$'))
+                      message: >-
+                        spec.extraArgs cannot set name, initial-cluster*, discovery*, max-learners, downgrade-check-time
+                        or config-file, because the operator configures, adds and downgrades the members
+                    - rule: self.all(flag, !flag.matches('^(experimental-)?(listen-.*|.*advertise-.*|socket-reuse-.*)$'))
+                      message: >-
+                        spec.extraArgs cannot set listen-*, *advertise-* or socket-reuse-*, because the Services and
+                        probes depend on the ports and addresses; use spec.externalService for other names
+                    - rule: self.all(flag, !flag.matches('^(experimental-)?(data-dir|wal-dir)$'))
+                      message: >-
+                        spec.extraArgs cannot set data-dir or wal-dir, because the operator finds a member's data by its
+                        path; use spec.storage
+                    - rule: >-
+                        self.all(flag,
+                        !flag.matches('^(experimental-)?(cert-file|key-file|trusted-ca-file|client-.*|peer-.*|auto-tls|self-signed-cert-validity)$'))
+                      message: >-
+                        spec.extraArgs cannot set cert-file, key-file, trusted-ca-file, client-*, peer-*, auto-tls or
+                        self-signed-cert-validity, because the operator mounts the certificates and decides whom members
+                        trust; use spec.tls
+                    - rule: self.all(flag, !flag.matches('^(experimental-)?(auth-token)$'))
+                      message: spec.extraArgs cannot set auth-token, because the operator mounts the signing key; use
+                        spec.auth.jwt
+                    - rule: >-
+                        self.all(flag,
+                        !flag.matches('^(experimental-)?(log-outputs|enable-log-rotation|log-rotation-config-json)$'))
+                      message: >-
+                        spec.extraArgs cannot set log-outputs, enable-log-rotation or log-rotation-config-json, because
+                        the operator reads the cause of a crash from the container's output
+                    - rule: self.all(flag, !flag.matches('^(experimental-)?(unsafe-no-fsync)$'))
+                      message: spec.extraArgs cannot set unsafe-no-fsync, because a power failure would lose acknowledged writes
+                    - rule: self.all(flag, !flag.matches('^(experimental-)?(force-new-cluster)$'))
+                      message: >-
+                        spec.extraArgs cannot set force-new-cluster, because each member would form a cluster of its
+                        own; use spec.recovery after a quorum loss
+                    - rule: self.all(flag, !flag.matches('^(experimental-)?(enable-v2.*|v2-deprecation|proxy.*)$'))
+                      message: >-
+                        spec.extraArgs cannot set enable-v2*, v2-deprecation or proxy*, because backups and spec.auth do
+                        not cover the v2 API
+                    - rule: self.all(flag, !flag.matches('^(experimental-)?(memory-mlock)$'))
+                      message: >-
+                        spec.extraArgs cannot set memory-mlock, because members lack the capability IPC_LOCK, so all of
+                        them would fail once the database outgrows the node's limit
+                    - rule: self.all(flag, !flag.matches('^(experimental-)?(raft-read-timeout|raft-write-timeout)$'))
+                      message: >-
+                        spec.extraArgs cannot set raft-read-timeout or raft-write-timeout, because members use a
+                        configuration file, from which etcd does not read these
+                    - rule: self.all(flag, !flag.matches('^(experimental-)?(distributed-tracing-instance-id)$'))
+                      message: >-
+                        spec.extraArgs cannot set distributed-tracing-instance-id, because it must differ between
+                        members, which all get the same flags
+                    - rule: >-
+                        self.all(flag,
+                        !flag.matches('^(experimental-)?(backend-batch-interval|compact-hash-check-time|compaction-sleep-interval|corrupt-check-time|warning-apply-duration|warning-unary-request-duration)$')
+                        || self[flag].matches('^([0-9]{1,3}(ms|s|m|h)){1,2}$'))
+                      message: >-
+                        spec.extraArgs has an invalid backend-batch-interval, compact-hash-check-time,
+                        compaction-sleep-interval, corrupt-check-time, warning-apply-duration or
+                        warning-unary-request-duration; use a duration such as 100ms or 1m30s
+                    - rule: >-
+                        self.all(flag,
+                        !flag.matches('^(experimental-)?(backend-batch-limit|bootstrap-defrag-threshold-megabytes|compaction-batch-limit|distributed-tracing-sampling-rate|snapshot-catchup-entries)$')
+                        || self[flag].matches('^[0-9]{1,10}$'))
+                      message: >-
+                        spec.extraArgs has an invalid backend-batch-limit, bootstrap-defrag-threshold-megabytes,
+                        compaction-batch-limit, distributed-tracing-sampling-rate or snapshot-catchup-entries; use a
+                        whole number
+                    - rule: self.all(flag, !flag.matches('^(experimental-)?(bcrypt-cost)$') ||
+                        self[flag].matches('^1[0-3]$'))
+                      message: spec.extraArgs has an invalid bcrypt-cost; use a whole number from 10, etcd's default, to 13
+                    - rule: >-
+                        self.all(flag,
+                        !flag.matches('^(experimental-)?(compact-hash-check-enabled|enable-distributed-tracing|enable-grpc-gateway|enable-lease-checkpoint|enable-lease-checkpoint-persist|enable-pprof|initial-election-tick-advance|stop-grpc-service-on-defrag|txn-mode-write-with-shared-buffer)$')
+                        || self[flag].matches('^(true|false)$'))
+                      message: >-
+                        spec.extraArgs has an invalid compact-hash-check-enabled, enable-distributed-tracing,
+                        enable-grpc-gateway, enable-lease-checkpoint, enable-lease-checkpoint-persist, enable-pprof,
+                        initial-election-tick-advance, stop-grpc-service-on-defrag or txn-mode-write-with-shared-buffer;
+                        use true or false
+                    - rule: >-
+                        self.all(flag, !flag.matches('^(experimental-)?(cors)$') ||
+                        self[flag].matches('^([*]|https?://[^,/ ]+:[0-9]+(,https?://[^,/ ]+:[0-9]+)*)$'))
+                      message: >-
+                        spec.extraArgs has an invalid cors; use * or a list of origins with ports, such as
+                        https://ui.example.org:8443
+                    - rule: >-
+                        self.all(flag,
+                        !flag.matches('^(experimental-)?(distributed-tracing-address|distributed-tracing-service-name|host-whitelist)$')
+                        || self[flag].matches('^[!-~]+$'))
+                      message: >-
+                        spec.extraArgs has an invalid distributed-tracing-address, distributed-tracing-service-name or
+                        host-whitelist; use ASCII text without spaces
+                    - rule: >-
+                        self.all(flag, !flag.matches('^(experimental-)?(log-format)$') ||
+                        self[flag].matches('^(json|console)$'))
+                      message: spec.extraArgs has an invalid log-format; use json or console
+                    - rule: >-
+                        self.all(flag, !flag.matches('^(experimental-)?(max-concurrent-streams)$') ||
+                        self[flag].matches('^[1-9][0-9]{2,9}$'))
+                      message: spec.extraArgs has an invalid max-concurrent-streams; use a whole number, at least 100
+                    - rule: >-
+                        self.all(flag, !flag.matches('^(experimental-)?(max-snapshots|max-wals)$') ||
+                        self[flag].matches('^[1-9][0-9]{0,3}$'))
+                      message: spec.extraArgs has an invalid max-snapshots or max-wals; use a whole number from 1 to 9999
+                    - rule: >-
+                        self.all(flag, !flag.matches('^(experimental-)?(tls-max-version)$') ||
+                        self[flag].matches('^(TLS1[.]2|TLS1[.]3)$'))
+                      message: spec.extraArgs has an invalid tls-max-version; use TLS1.2 or TLS1.3
+                    - rule: >-
+                        self.all(flag, !flag.matches('^(experimental-)?(feature-gates)$') ||
+                        self[flag].matches('^((CompactHashCheck|FastLeaseKeepAlive|LeaseCheckpoint|LeaseCheckpointPersist|PriorityRequest|SetMemberLocalAddr|StopGRPCServiceOnDefrag|TxnModeWriteWithSharedBuffer)=(true|false)|InitialCorruptCheck=true)(,((CompactHashCheck|FastLeaseKeepAlive|LeaseCheckpoint|LeaseCheckpointPersist|PriorityRequest|SetMemberLocalAddr|StopGRPCServiceOnDefrag|TxnModeWriteWithSharedBuffer)=(true|false)|InitialCorruptCheck=true))*$'))
+                      message: >-
+                        spec.extraArgs has an invalid feature-gates; use a list such as A=true,B=false of
+                        CompactHashCheck, FastLeaseKeepAlive, LeaseCheckpoint, LeaseCheckpointPersist, PriorityRequest,
+                        SetMemberLocalAddr, StopGRPCServiceOnDefrag, TxnModeWriteWithSharedBuffer
                     - rule: >-
                         !('quota-backend-bytes' in self) || (self['quota-backend-bytes'].matches('^[0-9]{1,16}$') &&
                         int(self['quota-backend-bytes']) >= 0 && int(self['quota-backend-bytes']) <= 9007199254740991)
@@ -2411,6 +2532,11 @@ spec:
                       message: >-
                         spec.extraArgs has an invalid strict-reconfig-check; every member requires true, so use that or
                         remove the flag
+                    - rule: "!('pre-vote' in self) || self['pre-vote'] == 'true'"
+                      message: spec.extraArgs has an invalid pre-vote; every member requires true, so use that or remove
+                        the flag
+                    - rule: "!('logger' in self) || self['logger'] == 'zap'"
+                      message: spec.extraArgs has an invalid logger; every member requires zap, so use that or remove the flag
                   additionalProperties: {type: string, maxLength: 512, description: Flag value.}
                 clientService:
                   type: object

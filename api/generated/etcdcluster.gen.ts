@@ -2330,7 +2330,7 @@ export interface EtcdClusterSpec {
    */
   options?: EtcdClusterOptions;
   /**
-   * etcd configuration by flag name, for compatibility with cozystack/etcd-operator manifests. Limited to flags that have an equivalent in options, which takes precedence.
+   * etcd flags by name, without the leading dashes. Accepts all except those that the operator sets or that endanger data or security. If a flag has a field in options, that takes precedence.
    */
   extraArgs?: {
     /**

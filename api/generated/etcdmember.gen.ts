@@ -168,6 +168,15 @@ export interface EtcdMemberOptions {
    * How often the leader contacts the other members. Defaults to 100. A value above a fifth of electionTimeoutMilliseconds, which etcd would reject, is lowered to that.
    */
   heartbeatIntervalMilliseconds?: number;
+  /**
+   * The flags from the EtcdCluster's spec.extraArgs that have no field here, without experimental-.
+   */
+  extraArgs?: {
+    /**
+     * Flag value.
+     */
+    [k: string]: string;
+  };
 }
 /**
  * Server certificate. If unset, clients connect in plaintext.

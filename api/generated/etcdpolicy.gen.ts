@@ -110,6 +110,10 @@ export interface EtcdPolicyLimits {
    */
   imageRepositories?: string[];
   /**
+   * Allowed etcd flags in extraArgs, without the prefix experimental-. A field of options counts as its flag.
+   */
+  flags?: string[];
+  /**
    * Allowed values of priorityClassName.
    */
   priorityClasses?: string[];

@@ -146,6 +146,30 @@ spec:
         'spec.image.repository ' + value + ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' :
         variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
+    - name: flags
+      expression: "has(variables.limits.flags) ? [variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?options.orValue({}).map(name,
+        {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode': 'auto-compaction-mode', 'autoCompactionRetention':
+        'auto-compaction-retention', 'snapshotCount': 'snapshot-count', 'maxRequestBytes': 'max-request-bytes', 'logLevel':
+        'log-level', 'electionTimeoutMilliseconds': 'election-timeout', 'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval':
+        'watch-progress-notify-interval', 'tlsMinVersion': 'tls-min-version', 'cipherSuites': 'cipher-suites',
+        'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval': 'grpc-keepalive-interval', 'grpcKeepaliveTimeout':
+        'grpc-keepalive-timeout', 'grpcKeepaliveMinTime': 'grpc-keepalive-min-time', 'backendFreelistType':
+        'backend-bbolt-freelist-type', 'metrics': 'metrics', 'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) +
+        variables.was.?extraArgs.orValue({}).map(flag, string(flag).replace('experimental-', ''))].map(before,
+        (variables.now.?options.orValue({}).map(name, {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode':
+        'auto-compaction-mode', 'autoCompactionRetention': 'auto-compaction-retention', 'snapshotCount': 'snapshot-count',
+        'maxRequestBytes': 'max-request-bytes', 'logLevel': 'log-level', 'electionTimeoutMilliseconds': 'election-timeout',
+        'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval': 'watch-progress-notify-interval', 'tlsMinVersion':
+        'tls-min-version', 'cipherSuites': 'cipher-suites', 'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval':
+        'grpc-keepalive-interval', 'grpcKeepaliveTimeout': 'grpc-keepalive-timeout', 'grpcKeepaliveMinTime':
+        'grpc-keepalive-min-time', 'backendFreelistType': 'backend-bbolt-freelist-type', 'metrics': 'metrics',
+        'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) + variables.now.?extraArgs.orValue({}).map(flag,
+        string(flag).replace('experimental-', ''))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'etcd flag ' + value + ' (allowed: ' + (variables.limits.flags.size()
+        == 0 ? 'none' : variables.limits.flags.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', '))
+        + ')') : []"
     - name: priorityClasses
       expression: "has(variables.limits.priorityClasses) ? [variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
@@ -460,11 +484,11 @@ spec:
         0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
-        variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
-        variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
-        + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.storeLocations + variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts +
-        variables.allowUsers + variables.allowPlaintext
+        variables.storageClasses + variables.imageRepositories + variables.flags + variables.priorityClasses +
+        variables.tolerations + variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers +
+        variables.certificateNames + variables.serviceTypes + variables.serviceAnnotations + variables.secrets +
+        variables.storeEndpoints + variables.storeLocations + variables.ifBackupExists + variables.storeIdentities +
+        variables.serviceAccounts + variables.allowUsers + variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -593,6 +617,30 @@ spec:
         'spec.image.repository ' + value + ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' :
         variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
+    - name: flags
+      expression: "has(variables.limits.flags) ? [variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?options.orValue({}).map(name,
+        {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode': 'auto-compaction-mode', 'autoCompactionRetention':
+        'auto-compaction-retention', 'snapshotCount': 'snapshot-count', 'maxRequestBytes': 'max-request-bytes', 'logLevel':
+        'log-level', 'electionTimeoutMilliseconds': 'election-timeout', 'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval':
+        'watch-progress-notify-interval', 'tlsMinVersion': 'tls-min-version', 'cipherSuites': 'cipher-suites',
+        'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval': 'grpc-keepalive-interval', 'grpcKeepaliveTimeout':
+        'grpc-keepalive-timeout', 'grpcKeepaliveMinTime': 'grpc-keepalive-min-time', 'backendFreelistType':
+        'backend-bbolt-freelist-type', 'metrics': 'metrics', 'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) +
+        variables.was.?extraArgs.orValue({}).map(flag, string(flag).replace('experimental-', ''))].map(before,
+        (variables.now.?options.orValue({}).map(name, {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode':
+        'auto-compaction-mode', 'autoCompactionRetention': 'auto-compaction-retention', 'snapshotCount': 'snapshot-count',
+        'maxRequestBytes': 'max-request-bytes', 'logLevel': 'log-level', 'electionTimeoutMilliseconds': 'election-timeout',
+        'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval': 'watch-progress-notify-interval', 'tlsMinVersion':
+        'tls-min-version', 'cipherSuites': 'cipher-suites', 'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval':
+        'grpc-keepalive-interval', 'grpcKeepaliveTimeout': 'grpc-keepalive-timeout', 'grpcKeepaliveMinTime':
+        'grpc-keepalive-min-time', 'backendFreelistType': 'backend-bbolt-freelist-type', 'metrics': 'metrics',
+        'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) + variables.now.?extraArgs.orValue({}).map(flag,
+        string(flag).replace('experimental-', ''))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'etcd flag ' + value + ' (allowed: ' + (variables.limits.flags.size()
+        == 0 ? 'none' : variables.limits.flags.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', '))
+        + ')') : []"
     - name: priorityClasses
       expression: "has(variables.limits.priorityClasses) ? [variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
@@ -907,11 +955,11 @@ spec:
         0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
-        variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
-        variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
-        + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.storeLocations + variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts +
-        variables.allowUsers + variables.allowPlaintext
+        variables.storageClasses + variables.imageRepositories + variables.flags + variables.priorityClasses +
+        variables.tolerations + variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers +
+        variables.certificateNames + variables.serviceTypes + variables.serviceAnnotations + variables.secrets +
+        variables.storeEndpoints + variables.storeLocations + variables.ifBackupExists + variables.storeIdentities +
+        variables.serviceAccounts + variables.allowUsers + variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -1041,6 +1089,30 @@ spec:
         'spec.image.repository ' + value + ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' :
         variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
+    - name: flags
+      expression: "has(variables.limits.flags) ? [variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?options.orValue({}).map(name,
+        {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode': 'auto-compaction-mode', 'autoCompactionRetention':
+        'auto-compaction-retention', 'snapshotCount': 'snapshot-count', 'maxRequestBytes': 'max-request-bytes', 'logLevel':
+        'log-level', 'electionTimeoutMilliseconds': 'election-timeout', 'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval':
+        'watch-progress-notify-interval', 'tlsMinVersion': 'tls-min-version', 'cipherSuites': 'cipher-suites',
+        'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval': 'grpc-keepalive-interval', 'grpcKeepaliveTimeout':
+        'grpc-keepalive-timeout', 'grpcKeepaliveMinTime': 'grpc-keepalive-min-time', 'backendFreelistType':
+        'backend-bbolt-freelist-type', 'metrics': 'metrics', 'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) +
+        variables.was.?extraArgs.orValue({}).map(flag, string(flag).replace('experimental-', ''))].map(before,
+        (variables.now.?options.orValue({}).map(name, {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode':
+        'auto-compaction-mode', 'autoCompactionRetention': 'auto-compaction-retention', 'snapshotCount': 'snapshot-count',
+        'maxRequestBytes': 'max-request-bytes', 'logLevel': 'log-level', 'electionTimeoutMilliseconds': 'election-timeout',
+        'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval': 'watch-progress-notify-interval', 'tlsMinVersion':
+        'tls-min-version', 'cipherSuites': 'cipher-suites', 'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval':
+        'grpc-keepalive-interval', 'grpcKeepaliveTimeout': 'grpc-keepalive-timeout', 'grpcKeepaliveMinTime':
+        'grpc-keepalive-min-time', 'backendFreelistType': 'backend-bbolt-freelist-type', 'metrics': 'metrics',
+        'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) + variables.now.?extraArgs.orValue({}).map(flag,
+        string(flag).replace('experimental-', ''))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'etcd flag ' + value + ' (allowed: ' + (variables.limits.flags.size()
+        == 0 ? 'none' : variables.limits.flags.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', '))
+        + ')') : []"
     - name: priorityClasses
       expression: "has(variables.limits.priorityClasses) ? [variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
@@ -1355,11 +1427,11 @@ spec:
         0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
-        variables.storageClasses + variables.imageRepositories + variables.priorityClasses + variables.tolerations +
-        variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames
-        + variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
-        variables.storeLocations + variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts +
-        variables.allowUsers + variables.allowPlaintext
+        variables.storageClasses + variables.imageRepositories + variables.flags + variables.priorityClasses +
+        variables.tolerations + variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers +
+        variables.certificateNames + variables.serviceTypes + variables.serviceAnnotations + variables.secrets +
+        variables.storeEndpoints + variables.storeLocations + variables.ifBackupExists + variables.storeIdentities +
+        variables.serviceAccounts + variables.allowUsers + variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?

@@ -113,14 +113,10 @@ const parseClusterWith = (request: RunFunctionRequest, effective: unknown): Clus
   }
   const rawSpec = asRecord(effective ?? cluster.spec);
   checkLength(rawSpec);
-  const { spec, refused } = convertExtraArgs(
+  const { spec, problems } = convertExtraArgs(
     checkFieldTypes(rawSpec, effective === undefined ? 'spec' : 'spec in the effective spec'),
   );
-  if (refused.length > 0) {
-    throw new RenderError(
-      `spec.extraArgs has unsupported flags or values: ${refused.join(', ')}; see docs/guides/migration.md#manifest-compatibility`,
-    );
-  }
+  if (problems.length > 0) throw new RenderError(`in spec.extraArgs, ${problems.join('; ')}`);
   const version: unknown = spec.version;
   if (typeof version !== 'string' || !/^\d+\.\d+\.\d+$/.test(version)) {
     throw new RenderError(`spec.version is ${formatValue(version)}; set it to an etcd version such as 3.6.1`);

@@ -225,13 +225,16 @@ const memberSpec = (
   };
 };
 
+/** The extra flags are part of a member's options, so that they are rolled out and back like them. */
 const memberOptions = (
-  { spec: { options } }: Cluster,
+  { spec }: Cluster,
   { quota = ETCD_DEFAULT_QUOTA }: Rendering,
-): Pick<EtcdMemberSpec, 'options' | 'derivedQuota'> =>
-  options?.quotaBackendBytes !== undefined || quota === ETCD_DEFAULT_QUOTA
+): Pick<EtcdMemberSpec, 'options' | 'derivedQuota'> => {
+  const options = spec.extraArgs === undefined ? spec.options : { ...spec.options, extraArgs: spec.extraArgs };
+  return options?.quotaBackendBytes !== undefined || quota === ETCD_DEFAULT_QUOTA
     ? omitUndefined({ options })
     : { options: { ...options, quotaBackendBytes: quota }, derivedQuota: true };
+};
 
 const member = (
   cluster: Cluster,

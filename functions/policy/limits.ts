@@ -14,6 +14,7 @@ import {
   type Stores,
   URI_PARTS,
 } from '../../api/backup/stores.ts';
+import { ETCD_OPTIONS } from '../../api/etcd-options.ts';
 import type { EtcdPolicyLimits } from '../../api/generated/etcdpolicy.gen.ts';
 import { matchExpression, STRUCTURES, type Structure } from './patterns.ts';
 
@@ -221,6 +222,15 @@ const metadataKeys =
       .map((map) => `${spec}.?${map}.orValue({}).map(key, key)`)
       .join(' + ');
 
+/** An option counts as its flag, and a flag counts without `experimental-`, so that no spelling escapes the limit. */
+const flags: Values = (spec) => {
+  const byOption = Object.entries(ETCD_OPTIONS).map(([name, { key }]) => `'${name}': '${key}'`);
+  return [
+    `${spec}.?options.orValue({}).map(name, {${byOption.join(', ')}}[name])`,
+    `${spec}.?extraArgs.orValue({}).map(flag, string(flag).replace('experimental-', ''))`,
+  ].join(' + ');
+};
+
 export const LIMITS: { readonly [Name in LimitName]: Limit } = {
   versions: { field: 'spec.version', allows: 'versions', values: cluster((spec) => presentValues(`${spec}.?version`)) },
   replicas: {
@@ -266,6 +276,7 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     structure: STRUCTURES.path,
     values: cluster((spec) => presentValues(`${spec}.?image.?repository`)),
   },
+  flags: { field: 'etcd flag', allows: 'patterns', values: cluster(flags) },
   priorityClasses: {
     field: 'spec.priorityClassName',
     allows: 'patterns',

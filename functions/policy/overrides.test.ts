@@ -6,7 +6,7 @@ import type {
   EtcdPolicyPatchOperation,
   EtcdPolicyPatchTarget,
 } from '../../api/generated/etcdpolicy.gen.ts';
-import { API_VERSION } from '../../api/names.ts';
+import { ANNOTATIONS, API_VERSION } from '../../api/names.ts';
 import type { Resource } from '../composing/protocol.ts';
 import type { PipelineResult } from '../run-pipeline.ts';
 import { policy, reconcile } from './policy.fixture.ts';
@@ -47,10 +47,30 @@ test("a patch that replaces all annotations of an EtcdMember keeps the operator'
   assert.deepEqual(member?.metadata.annotations, { ...plain?.metadata.annotations, a: 'b' });
 });
 
+const ENV = '/spec/template/spec/containers/0/env';
+
+test("a policy can set Go's variables, beside the one that requests a restart", () => {
+  const limit = { name: 'GOMEMLIMIT', value: '900MiB' };
+  const envWith = (annotations: Record<string, string>, ...operations: EtcdPolicyPatchOperation[]) => {
+    const policies = [patching('EtcdMember', runtimeClass, ...operations)];
+    const member = memberOf(reconcile({ claim: { version: '3.6.16', replicas: 1 }, annotations, policies }));
+    return member?.spec.template.spec.containers[0]?.env;
+  };
+  const restart = { [ANNOTATIONS.restartedAt]: 'now' };
+  const [request] = envWith(restart) ?? [];
+  assert.equal(request?.name, 'RESTART_REQUEST');
+  assert.equal(envWith({}), undefined);
+  for (const [path, value] of [[`${ENV}/-`, limit] as const, [ENV, [limit]] as const]) {
+    assert.deepEqual(envWith({}, { op: 'add', path, value }), [limit]);
+    assert.deepEqual(envWith(restart, { op: 'add', path, value }), [request, limit]);
+  }
+});
+
 const refused: readonly (readonly [EtcdPolicyPatchTarget, EtcdPolicyPatchOperation, RegExp])[] = [
   ['EtcdMember', { op: 'replace', path: '/metadata/name', value: 'x' }, /the object's identity/],
   ['EtcdMember', { op: 'replace', path: '/spec/clusterName', value: 'x' }, /spec fields other than template/],
   ['EtcdMember', { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'x' }, /the etcd container/],
+  ['EtcdMember', { op: 'add', path: `${ENV}/-`, value: { name: 'LD_PRELOAD', value: 'x' } }, /variables GOMEMLIMIT, /],
   ['EtcdMember', { op: 'remove', path: '/spec/template/spec/containers/0' }, /the etcd container/],
   ['EtcdMember', { op: 'remove', path: '/spec/template/metadata/labels' }, /the operator's Pod labels/],
   ['EtcdMember', { op: 'remove', path: '/spec/template/metadata/labels/app.kubernetes.io~1name' }, /Pod labels/],

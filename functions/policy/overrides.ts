@@ -81,6 +81,9 @@ const withResources = (
   return { ...response, desired: { ...response.desired, resources: Object.fromEntries(entries) } };
 };
 
+/** They tune Go's runtime. etcd ignores its own variables, because it has a configuration file. */
+const GO_VARIABLES = ['GOMEMLIMIT', 'GOGC', 'GOMAXPROCS', 'GODEBUG'];
+
 /** Fields that patches must not change, because the operator needs them to find its objects or etcd its data. */
 const PROTECTED: {
   readonly [Kind in Exclude<EtcdPolicyPatchTarget, 'EtcdCluster' | 'HelperPod'>]: ProtectedFields<object>;
@@ -94,7 +97,11 @@ const PROTECTED: {
     },
     "the Pod's subdomain, by which the members find each other": (object) => templateOf(object).subdomain,
     'the Pod volumes': (object) => templateOf(object).volumes,
-    'the etcd container, except for its resources': (object) => ({ ...etcdContainer(object), resources: undefined }),
+    [`the etcd container, except for its resources and the variables ${GO_VARIABLES.join(', ')}`]: (object) => {
+      const { env, resources: _, ...others } = etcdContainer(object);
+      const isAllowed = (variable: unknown): boolean => GO_VARIABLES.some((name) => name === asRecord(variable).name);
+      return { ...others, env: [env ?? []].flat().filter((variable) => !isAllowed(variable)) };
+    },
   },
   Service: { 'the Service selector': (object) => asRecord(asRecord(object).spec).selector },
   EtcdSnapshotSchedule: { "the schedule's clusterRef": (object) => asRecord(asRecord(object).spec).clusterRef },
@@ -116,8 +123,17 @@ const operatorKeys = (labels: unknown): object =>
 const templateOf = (object: object): Partial<NonNullable<EtcdMember['spec']['template']['spec']>> =>
   asRecord(asRecord(asRecord(asRecord(object).spec).template).spec);
 
-const etcdContainer = (object: object): object =>
+const etcdContainer = (object: object): Partial<Container> =>
   asRecord((templateOf(object).containers ?? []).find(({ name }) => name === CONTAINER));
+
+const withEtcdEnv = (member: EtcdMember, env: Container['env']): EtcdMember => {
+  const { template } = member.spec;
+  const containers = template.spec.containers.map((container) => {
+    const { env: _, ...others } = container;
+    return container.name === CONTAINER ? { ...others, ...omitUndefined({ env }) } : container;
+  });
+  return { ...member, spec: { ...member.spec, template: { ...template, spec: { ...template.spec, containers } } } };
+};
 
 type OverrideResult = { readonly resource: Resource; readonly problem?: string };
 
@@ -139,6 +155,10 @@ const applyOverrides = (
     rendered,
     Object.fromEntries(Object.entries(annotations).filter(([key]) => !Object.hasOwn(own, key))),
   );
+  // So are its variables. Patches always find an empty list, whether or not the user has requested a restart.
+  const { name: container, env: ownEnv = [] } = etcdContainer(rendered);
+  const hasEtcd = container !== undefined;
+  if (hasEtcd) object = withEtcdEnv(object as EtcdMember, []);
   const protectedFields = { ...ALWAYS_PROTECTED, ...PROTECTED[kind as keyof typeof PROTECTED] };
   const describe = (policy: string, problem: string): string =>
     `EtcdPolicy ${policy}, patch of ${kind}: ${problem}; correct the policy.`;
@@ -155,6 +175,10 @@ const applyOverrides = (
     }
   }
   if (defect !== undefined) return { resource, problem: defect };
+  if (hasEtcd) {
+    const env = [ownEnv, etcdContainer(object).env ?? []].flat();
+    object = withEtcdEnv(object as EtcdMember, env.length === 0 ? undefined : env);
+  }
   if (kind === 'EtcdMember') {
     const result = patchHelperPods(object as EtcdMember, contributions);
     if (result.problem !== undefined) return { resource, problem: result.problem };

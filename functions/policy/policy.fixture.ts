@@ -29,6 +29,7 @@ type Run = {
   readonly namespaceLabels?: { readonly [key: string]: string };
   readonly observed?: Record<string, Resource>;
   readonly status?: object;
+  readonly annotations?: { readonly [key: string]: string };
   /** Other objects in the API server. Defaults to the EtcdPolicy CRD and the Namespace. */
   readonly others?: readonly object[];
   /** The previous reconcile, if Crossplane has not restarted since. */
@@ -53,14 +54,16 @@ const inWavesOf = (policies: readonly EtcdPolicy[], observed: Record<string, Res
 
 /** Runs the Composition's pipeline for the EtcdCluster `shop/demo`. Override `run` to simulate other functions. */
 export const reconcile = (
-  { claim: cluster, policies, namespaceLabels, observed = {}, status = {}, others, after }: Run,
+  { claim: cluster, policies, namespaceLabels, observed = {}, status = {}, annotations, others, after }: Run,
   run = compose,
 ): PipelineResult => {
   const objects = [...policies, ...(others ?? [POLICY_CRD, namespaceWith(namespaceLabels)])];
   return runPipeline(run, {
     steps: STEPS.map((kind) => ({ apiVersion: INPUT_API_VERSION, kind })),
     observed: {
-      composite: { resource: { metadata: { name: 'demo', namespace: 'shop', uid: 'u' }, spec: cluster, status } },
+      composite: {
+        resource: { metadata: { name: 'demo', namespace: 'shop', uid: 'u', annotations }, spec: cluster, status },
+      },
       resources: inWavesOf(policies, observed),
     },
     fetch: (selector) => select(objects, selector),

@@ -27,7 +27,7 @@ const POD_FIELDS: FieldsByReason = {
   Unschedulable: ['resources', ...PLACEMENT],
   ImagePullFailed: ['version', 'image', 'imagePullSecrets'],
   OutOfMemory: ['resources.limits.memory'],
-  OptionsRefused: ['options'],
+  OptionsRefused: ['options', 'extraArgs'],
   PodRefused: ['resources', 'priorityClassName', 'podMetadata', 'additionalMetadata'],
 } satisfies { [R in Reason]?: string[] };
 
@@ -50,6 +50,7 @@ const asClusterSpec = ({ version, options, tls, jwt, template: { metadata, spec 
   return {
     ...Object.fromEntries(podFields.map((field) => [field, spec[field]])),
     ...{ version, options, tls, auth: { jwt }, image: image?.replace(`:v${version}`, ''), resources },
+    extraArgs: options?.extraArgs,
     ...{ podMetadata: metadata, additionalMetadata: metadata },
   };
 };

@@ -1,7 +1,8 @@
 /** Converts etcd's flags, environment variables and configuration keys to `spec.options`. */
 
 import { databaseLimitOfVolume } from '../../api/default-quota.ts';
-import { FIXED_FLAGS, isValidOptionValue, type OptionValue, parseFlag } from '../../api/etcd-options.ts';
+import { FIXED_FLAGS } from '../../api/etcd-flags.ts';
+import { isValidOptionValue, type OptionValue, parseFlag } from '../../api/etcd-options.ts';
 import { compareVersions } from '../../api/upgrade-path.ts';
 import { formatBytes } from '../../api/util/bytes.ts';
 import { quantityToNumber } from '../../api/util/quantity.ts';

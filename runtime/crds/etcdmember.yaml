@@ -288,6 +288,12 @@ spec:
                       description: >-
                         How often the leader contacts the other members. Defaults to 100. A value above a fifth of
                         electionTimeoutMilliseconds, which etcd would reject, is lowered to that.
+                    extraArgs:
+                      type: object
+                      description: The flags from the EtcdCluster's spec.extraArgs that have no field here, without experimental-.
+                      additionalProperties:
+                        type: string
+                        description: Flag value.
                 derivedQuota:
                   type: boolean
                   description: >-

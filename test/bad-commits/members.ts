@@ -166,6 +166,10 @@ export const OPTIONS: Section<'options' | 'extraArgs'> = {
   'options.metrics': row('extensive, left in', 'extensive', intended('it only adds metrics')),
   extraArgs: [
     row('a flag with its dashes', { '--log-level': 'warn' }, refused),
+    row('a flag from a benchmark', { 'unsafe-no-fsync': 'true' }, refused),
+    row('a feature gate of a later version', { 'feature-gates': 'PriorityRequest=true' }, rolledBack, {
+      causes: ['OptionsRefused'],
+    }),
     row('a quota that the data does not fit', { 'quota-backend-bytes': '8192' }, heldBack, { names: 'quota' }),
   ],
 };

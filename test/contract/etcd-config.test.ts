@@ -64,7 +64,7 @@ const fullConfig = async (version: string, dataDir: string): Promise<EtcdConfig 
       heartbeatIntervalMilliseconds: 200,
       // This type makes a new option a compile error until it has a value here, so every option is tested against real
       // etcd.
-    } satisfies Required<EtcdMemberOptions>,
+    } satisfies Required<Omit<EtcdMemberOptions, 'extraArgs'>>,
   };
 };
 

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { EXTRA_FLAGS } from '../../api/etcd-flags.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { startTimeout } from '../timeout.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
@@ -112,9 +113,34 @@ const invalidSpecs: [string, Spec, string, string][] = [
     'a flag that the operator manages',
     { extraArgs: { 'log-level': 'debug', 'data-dir': '/tmp' } },
     'spec.extraArgs',
-    'remove the other flags',
+    "cannot set data-dir or wal-dir, because the operator finds a member's data by its path",
   ],
-  ['a flag with leading dashes', { extraArgs: { '--log-level': 'debug' } }, 'spec.extraArgs', 'supports only'],
+  ['a flag with leading dashes', { extraArgs: { '--log-level': 'debug' } }, 'spec.extraArgs', 'leading dashes'],
+  ['a flag that loses data', { extraArgs: { 'unsafe-no-fsync': 'true' } }, 'spec.extraArgs', 'a power failure'],
+  [
+    'a refused flag under its old name',
+    { extraArgs: { 'experimental-peer-skip-client-san-verification': 'true' } },
+    'spec.extraArgs',
+    'use spec.tls',
+  ],
+  ['a flag that fills the volume', { extraArgs: { 'max-wals': '0' } }, 'spec.extraArgs', 'from 1 to 9999'],
+  [
+    'a feature gate that disables the corruption check',
+    { extraArgs: { 'feature-gates': 'LeaseCheckpoint=true,InitialCorruptCheck=false' } },
+    'spec.extraArgs',
+    'invalid feature-gates',
+  ],
+  ...Object.entries(EXTRA_FLAGS)
+    .filter(([, { in35 }]) => in35 === 'missing')
+    .map(([flag, { type }]): [string, Spec, string, string] => {
+      const value = ['json', '1s', 'LeaseCheckpoint=true'].find((text) => new RegExp(type.pattern).test(text));
+      return [
+        `${flag} for etcd 3.5`,
+        { version: '3.5.24', extraArgs: { [flag]: value } },
+        'spec.extraArgs',
+        '3.5 lacks',
+      ];
+    }),
   [
     'a non-numeric value for a numeric flag',
     { extraArgs: { 'max-txn-ops': 'many' } },
@@ -436,6 +462,10 @@ describe('a new EtcdCluster', () => {
 
 const term = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'etcd' } } };
 const validSpecs: [string, Spec][] = [
+  [
+    'flags that have no option',
+    { extraArgs: { 'log-format': 'console', 'max-wals': '3', 'experimental-compaction-sleep-interval': '20ms' } },
+  ],
   ['a paused cluster with persistent volumes', { replicas: 0 }],
   ['a default NetworkPolicy', { networkPolicy: {} }],
   [

@@ -21,6 +21,8 @@ export const FIELDS: readonly (readonly [string, readonly unknown[]])[] = [
     ],
   ],
   ['image', ['quay.io/coreos/etcd', 'evil/etcd', 'evil/x.io/coreos/etcd'].map((repository) => ({ repository }))],
+  ['options', [{ logLevel: 'warn' }, { maxTxnOps: 256, snapshotCount: 5000 }]],
+  ['extraArgs', [{ 'log-level': 'info' }, { 'max-wals': '3', 'experimental-compaction-batch-limit': '500' }]],
   ['priorityClassName', ['low', 'system-node-critical']],
   [
     'tolerations',
@@ -118,6 +120,7 @@ export const SETTINGS: { readonly [Name in LimitName]: readonly unknown[] } = {
   cpu: [1, '500m'],
   storageClasses: [['fast'], []],
   imageRepositories: [['quay.io/*'], ['*.io/coreos/etcd'], []],
+  flags: [['log-*', 'compaction-batch-limit'], ['max-*'], []],
   priorityClasses: [['low'], []],
   tolerations: [['dedicated'], []],
   nodeLabels: [['kubernetes.io/*'], []],

@@ -2,6 +2,7 @@
  * Renders etcd's configuration file from typed values. etcd silently ignores unknown keys and fails to start on a value
  * of the wrong type, so keys are chosen by minor version and values are serialized by type.
  */
+import { CORRUPT_CHECK_GATE, classifyFlag, extraConfig } from '../../../api/etcd-flags.ts';
 import { configEntry, configuredOptions, ETCD_OPTIONS, isValidOptionValue } from '../../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../../api/generated/etcdmember.gen.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
@@ -100,7 +101,11 @@ export const optionProblems = (options: EtcdMemberOptions): readonly string[] =>
   const invalid = configuredOptions(options)
     .filter(({ option, value }) => !isValidOptionValue(option, value))
     .map(({ name, option, value }) => `options.${name} is ${JSON.stringify(value)}: expected ${option.expected}`);
-  return invalid.length > 0 ? invalid : retentionProblems(options);
+  const flags = Object.entries(options.extraArgs ?? {}).flatMap(([flag, text]) => {
+    const found = classifyFlag(flag, text);
+    return found.is === 'refused' ? [`extraArgs.${flag} ${found.problem}`] : [];
+  });
+  return [...(invalid.length > 0 ? invalid : retentionProblems(options)), ...flags];
 };
 
 type Value = string | number | boolean | readonly string[] | { readonly [key: string]: Value };
@@ -118,11 +123,17 @@ const transportSecurity = (files: EtcdTlsFiles): Value => ({
 });
 
 /**
- * Makes etcd compare its data with its peers' before serving. etcd 3.6 has a feature gate for this, and 3.7 no longer
+ * The initial corruption check and the user's feature gates. etcd 3.6 has a gate for that check, and 3.7 no longer
  * supports the old setting.
  */
-const initialCorruptCheck = (minor: EtcdMinor): Record<string, Value> =>
-  minor === '3.5' ? { 'experimental-initial-corrupt-check': true } : { 'feature-gates': 'InitialCorruptCheck=true' };
+const features = (
+  { minor, initialCorruptCheck = true }: EtcdConfig,
+  gates: readonly string[],
+): Record<string, Value> => {
+  if (minor === '3.5') return initialCorruptCheck ? { 'experimental-initial-corrupt-check': true } : {};
+  const all = [...(initialCorruptCheck ? [CORRUPT_CHECK_GATE] : []), ...gates];
+  return all.length === 0 ? {} : { 'feature-gates': all.join(',') };
+};
 
 /** etcd 3.5 defaults the mode only for its flag. With a configuration file and no mode, it exits or never compacts. */
 const withCompactionMode = (options: EtcdMemberOptions = {}): EtcdMemberOptions =>
@@ -155,6 +166,7 @@ const entries = (config: EtcdConfig): Record<string, Value> => {
   const options = configuredOptions(withValidHeartbeat(withoutUnusedSuites(withCompactionMode(config.options)))).map(
     ({ option, value }) => configEntry(option, value, config.minor),
   );
+  const extra = extraConfig(config.options?.extraArgs ?? {}, config.minor);
   return {
     name: config.name,
     'data-dir': config.dataDir,
@@ -171,13 +183,14 @@ const entries = (config: EtcdConfig): Record<string, Value> => {
     'initial-cluster-token': config.initialClusterToken,
     // Makes etcd reject membership changes that would lose quorum, including manual ones.
     'strict-reconfig-check': true,
-    ...(config.initialCorruptCheck === false ? {} : initialCorruptCheck(config.minor)),
+    ...features(config, extra.gates),
     logger: 'zap',
     'log-level': 'info',
     // Log to stderr, not the journal, because Kubernetes takes the termination message from the container's last
     // output.
     'log-outputs': ['stderr'],
     ...Object.fromEntries(options),
+    ...extra.entries,
     ...(config.jwt === undefined ? {} : { 'auth-token': tokenProvider(config.jwt) }),
     ...(config.clientTls === undefined ? {} : { 'client-transport-security': transportSecurity(config.clientTls) }),
     ...(config.peerTls === undefined ? {} : { 'peer-transport-security': transportSecurity(config.peerTls) }),

@@ -126,7 +126,7 @@ const explanations: Record<ExitCause, Explanation> = {
     what: 'etcd cannot use its data directory',
     todo: "check that the volume is mounted writable and that its files belong to the Pod's user; if the storage ignores fsGroup, chown them from another Pod",
   },
-  WrongConfig: { what: 'etcd rejected its configuration', todo: 'correct spec.options' },
+  WrongConfig: { what: 'etcd rejected its configuration', todo: 'correct spec.options or spec.extraArgs' },
   TlsFilesMissing: {
     what: 'a certificate or key file that etcd needs is missing',
     todo: 'check that the Secrets named in spec.tls exist and contain tls.crt, tls.key and ca.crt',
@@ -209,7 +209,7 @@ const PATTERNS: readonly (readonly [RegExp, ExitCause])[] = [
 ];
 
 export const classifyExit = (exit: Exit): ClassifiedExit => {
-  const text = exit.message ?? '';
+  const text = asJsonLines(exit.message ?? '');
   const detail = lastError(text);
   const reason = findCause(exit, text, detail);
   const { what, todo, todoWithoutReplacement = todo } = explanations[reason];
@@ -257,6 +257,17 @@ const findCause = (exit: Exit, text: string, detail: string | undefined): ExitCa
   }
   return 'Unknown';
 };
+
+/** A line of `log-format: console`: the time, level, caller, message and any fields, separated by tabs. */
+const CONSOLE_LINE = /^\S+\t(debug|info|warn|error|panic|fatal)\t(?:\S+\t)?\S+\.go:\d+\t([^\t\n]*)(?:\t\{(.*)\})?$/gm;
+
+/** Rewrites such lines in the default format, which the other functions here expect. */
+const asJsonLines = (text: string): string =>
+  text.replaceAll(
+    CONSOLE_LINE,
+    (_, level: string, msg: string, fields: string = '') =>
+      `{"level":"${level}","msg":${JSON.stringify(msg)},${fields.replaceAll('": ', '":')}}`,
+  );
 
 /** Drops debug and info lines, in which etcd prints its configuration, which could match a pattern by accident. */
 const withoutInfoLines = (text: string): string =>

@@ -1,5 +1,6 @@
 /** Reports settings with which members cannot run, which only the user can correct. */
 
+import { configuredOptions } from '../../../api/etcd-options.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import type { ClusterState } from '../cluster/state.ts';
@@ -22,7 +23,8 @@ const byField = (spec: EtcdMemberSpec): Readonly<Record<string, unknown>> => ({
   'spec.version': spec.version,
   'spec.image': etcdContainer(spec)?.image?.replace(`:v${spec.version}`, ''),
   'spec.resources': etcdContainer(spec)?.resources,
-  ...Object.fromEntries(Object.entries(spec.options ?? {}).map(([name, value]) => [`spec.options.${name}`, value])),
+  ...Object.fromEntries(configuredOptions(spec.options).map(({ name, value }) => [`spec.options.${name}`, value])),
+  'spec.extraArgs': spec.options?.extraArgs,
   ...Object.fromEntries(POD_FIELDS.map((name) => [`spec.${name}`, spec.template.spec[name]])),
   'spec.tls': spec.tls,
   'spec.auth.jwt': spec.jwt,

@@ -50,7 +50,7 @@ export const failureOf = (pod: Pod): PodFailure | undefined => {
     return { exit: { exitCode: 128, reason: 'StartError', terminationMessage: 'no etcd' } };
   if (fitsNoNode(pod)) return { unschedulable: true };
   if (memoryOfEtcd(pod) < 16 * MEBIBYTE) return OUT_OF_MEMORY;
-  if (pod.metadata?.annotations?.[ANNOTATIONS.config]?.includes('9999999999999h'))
+  if (/9999999999999h|PriorityRequest/.test(pod.metadata?.annotations?.[ANNOTATIONS.config] ?? ''))
     return { exit: { exitCode: 1, terminationMessage: '{"level":"warn","msg":"failed to verify flags"}' } };
   return pod.spec?.containers.some(({ name }) => name === 'agent') ? { sidecar: true } : undefined;
 };
