@@ -4,6 +4,7 @@ import { Agent as HttpsAgent } from 'node:https';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
+import { urlHost } from '../../api/hosts.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { KubeAccess, KubeCredentials } from '../../runtime/adapters/kube/kube-access.ts';
 import { FileError, readTextFile, type TextFile } from '../files/read.ts';
@@ -121,20 +122,31 @@ export type Connected = {
   readonly namespace: string;
 };
 
-/** In a Pod without a kubeconfig, kubectl uses the Pod's service account. */
-const connectInPod = async ({ namespace, server, as }: AccessFlags, env: NodeJS.ProcessEnv): Promise<Connected> => {
-  if (server !== undefined || as !== undefined) {
+/** In a Pod without a kubeconfig, kubectl uses the Pod's service account, whose files are in `directory`. */
+const loginInPod = async (flags: AccessFlags, env: NodeJS.ProcessEnv, directory: string): Promise<Login> => {
+  if (flags.server !== undefined || flags.as !== undefined) {
     throw new KubeconfigError('--server and --as require a kubeconfig. Specify one with --kubeconfig.');
   }
-  const { podAccess } = await import('../../runtime/adapters/kube/kube-access.ts');
-  const access = await podAccess(env);
-  return { access, namespace: namespace ?? access.namespace ?? 'default' };
+  const { text: namespace } = await readTextFile(join(directory, 'namespace'));
+  return {
+    context: 'in-cluster',
+    server: `https://${urlHost(env.KUBERNETES_SERVICE_HOST ?? '')}:${env.KUBERNETES_SERVICE_PORT ?? 443}`,
+    namespace: flags.namespace ?? namespace.trim(),
+    insecure: false,
+    ca: { file: join(directory, 'ca.crt') },
+    tokenFile: join(directory, 'token'),
+  };
 };
 
-export const connect = async (flags: AccessFlags, env: NodeJS.ProcessEnv, canPrompt: boolean): Promise<Connected> => {
+export const connect = async (
+  flags: AccessFlags,
+  env: NodeJS.ProcessEnv,
+  canPrompt: boolean,
+  serviceAccount = '/var/run/secrets/kubernetes.io/serviceaccount',
+): Promise<Connected> => {
   const files = await readKubeconfigs(flags.kubeconfig, env);
-  if (files.length === 0) return await connectInPod(flags, env);
-  const login = resolveLogin(files, flags, Date.now());
+  const login =
+    files.length === 0 ? await loginInPod(flags, env, serviceAccount) : resolveLogin(files, flags, Date.now());
   let current: Promise<KubeCredentials> | undefined;
   const access: KubeAccess = {
     server: new URL(login.server),

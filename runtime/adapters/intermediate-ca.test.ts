@@ -15,10 +15,11 @@ import { Readable } from 'node:stream';
 import { describe, type TestContext, test } from 'node:test';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
+import { accessInPod } from '../../test/fakes/service-account.ts';
 import { resources } from '../ports/kube.ts';
 import { createMemberClient } from './etcd/member-client.ts';
 import { header, Stub } from './etcd/stub-member.fixture.ts';
-import { type KubeAccess, kubeconfigAccess, podAccess } from './kube/kube-access.ts';
+import { type KubeAccess, kubeconfigAccess } from './kube/kube-access.ts';
 import { createKube } from './kube/kube-client.ts';
 import { otlpTracing } from './otel/otlp-tracing.ts';
 import { peers } from './peers.ts';
@@ -60,11 +61,8 @@ const directoryWith = async (t: TestContext, files: Readonly<Record<string, stri
   return directory;
 };
 
-const accessInPod = async (t: TestContext, ca: string): Promise<KubeAccess> =>
-  podAccess(
-    { KUBERNETES_SERVICE_HOST: '127.0.0.1', KUBERNETES_SERVICE_PORT: String(await httpsServer(t)) },
-    await directoryWith(t, { namespace: 'x', token: 'x', 'ca.crt': ca }),
-  );
+const accessByAccount = async (t: TestContext, ca: string): Promise<KubeAccess> =>
+  (await accessInPod(t, { host: '127.0.0.1', port: await httpsServer(t), token: 'x', ca })).access;
 
 const accessByKubeconfig = async (t: TestContext, ca: string, port: number, more = {}): Promise<KubeAccess> => {
   const cluster = { server: `https://127.0.0.1:${port}`, 'certificate-authority-data': btoa(ca), ...more };
@@ -94,9 +92,9 @@ const CLIENTS: Readonly<Record<string, (t: TestContext, ca: string) => Promise<u
     const { distrusted } = await peers.greet(address, { ca: Buffer.from(ca) }, AbortSignal.timeout(60_000));
     if (distrusted !== undefined) throw new Error(distrusted);
   },
-  'the Kubernetes client in a Pod': async (t, ca) => read(await accessInPod(t, ca)),
+  'the Kubernetes client in a Pod': async (t, ca) => read(await accessByAccount(t, ca)),
   'the HTTP/2 connection for watches': async (t, ca) => {
-    const { shared } = await (await accessInPod(t, ca)).credentials();
+    const { shared } = await (await accessByAccount(t, ca)).credentials();
     assert.equal((await (await shared?.get('/', {}))?.response)?.statusCode, 200);
   },
   'the Kubernetes client with a kubeconfig': async (t, ca) =>

@@ -31,6 +31,13 @@ describe('a bundle', async () => {
     assert.equal(await directoryDigest(again), await directoryDigest(join(out, programs.function.name)));
   });
 
+  test("of the controller has client-node's KubeConfig, but not its generated clients", async () => {
+    const directory = join(out, programs.runtime.name, bundleEntry, '..');
+    const files = await Promise.all((await readdir(directory)).map((file) => readFile(join(directory, file), 'utf8')));
+    const has = (name: string): boolean => files.some((text) => text.includes(name));
+    assert.deepEqual([has('loadFromCluster'), has('CoreV1Api')], [true, false]);
+  });
+
   test('of the controller loads the tracing SDK lazily, to save memory and startup time', async () => {
     const directory = join(out, programs.runtime.name, bundleEntry, '..');
     const read = (file: string): Promise<string> => readFile(join(directory, file), 'utf8');

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { cp, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
-import { type BuildOptions, build } from 'esbuild';
+import { type BuildOptions, build, type Plugin } from 'esbuild';
 
 export const root = join(import.meta.dirname, '../..');
 
@@ -53,6 +53,19 @@ const banner = [
   'const __dirname = import.meta.dirname;',
 ].join('\n');
 
+/**
+ * client-node's `KubeConfig` imports the generated clients and models of every Kubernetes API, which the controller
+ * never uses. The package does not declare that they have no side effects, so esbuild would keep them all.
+ */
+const withoutUnusedClients: Plugin = {
+  name: 'without-unused-clients',
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^\.\/(models\/all|types\/ObjectParamAPI)\.js$/ }, ({ resolveDir, path }) => ({
+      path: join(resolveDir, path),
+      sideEffects: false,
+    })),
+};
+
 const optionsFor = (program: Program, outdir: string) =>
   ({
     absWorkingDir: root,
@@ -66,6 +79,7 @@ const optionsFor = (program: Program, outdir: string) =>
     outExtension: { '.js': '.mjs' },
     chunkNames: '[name]-[hash]',
     banner: { js: banner },
+    plugins: [withoutUnusedClients],
     legalComments: 'eof',
     logLevel: 'warning',
   }) satisfies BuildOptions;
@@ -84,8 +98,7 @@ export async function bundledPackages(program: Program): Promise<string[]> {
  * Bundles an executable into `<out>/<name>`, replacing that directory.
  *
  * Names and lines are preserved to keep stack traces readable without source maps, which every start would load into
- * memory. Dynamically imported modules become separate files, so a Pod never loads the kubeconfig reader and its HTTP
- * client.
+ * memory. Dynamically imported modules become separate files, so a Pod loads only the store clients that it uses.
  * @returns the directory
  * @throws when the sources do not bundle
  */

@@ -48,8 +48,6 @@ export const bundled = {
   target: 'node18',
   // Node.js treats a file without an extension as CommonJS.
   format: 'cjs',
-  // Only the controller reads kubeconfigs with this library, which would make the plugin ten times as large.
-  external: ['@kubernetes/client-node'],
   // Node.js reads the whole file at each start.
   minify: true,
   legalComments: 'eof',

@@ -1,10 +1,8 @@
-/** Discovers the API server's address and credentials. */
+/** Gets the API server's address and credentials from client-node's `KubeConfig`, and keeps them current. */
 import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { Agent as HttpAgent } from 'node:http';
 import { type AgentOptions, Agent as HttpsAgent } from 'node:https';
-import { isIPv6 } from 'node:net';
-import path from 'node:path';
+import type { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import type { Clock } from '../../ports/clock.ts';
 import { KubeError } from '../../ports/kube.ts';
 import { systemClock } from '../system-clock.ts';
@@ -140,29 +138,67 @@ const createRenewingAccess = (
 export const plainAccess = (server: string, clock: Clock = systemClock): KubeAccess =>
   createRenewingAccess(new URL(server), undefined, async () => ({ headers: {}, tls: {} }), clock);
 
-const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+/** Loaded on demand, and without the package's index, which imports the models of every API. */
+const loadKubeConfig = async (): Promise<typeof KubeConfig> =>
+  (await import('@kubernetes/client-node/dist/config.js')).KubeConfig;
+
+const readIdentity = async (config: KubeConfig): Promise<Identity> => {
+  const found: Parameters<KubeConfig['applyToHTTPSOptions']>[0] = {};
+  await config.applyToHTTPSOptions(found);
+  const headers: Record<string, string> = {};
+  // client-node keeps the newline at the end of a token file, which is not valid in a header.
+  for (const [name, value] of Object.entries(found.headers ?? {})) headers[name.toLowerCase()] = String(value).trim();
+  if (typeof found.auth === 'string') headers.authorization = `Basic ${Buffer.from(found.auth).toString('base64')}`;
+  const tls: Identity['tls'] = {};
+  for (const key of ['ca', 'cert', 'key', 'pfx', 'passphrase', 'rejectUnauthorized', 'servername'] as const) {
+    if (found[key] !== undefined) Object.assign(tls, { [key]: found[key] });
+  }
+  // client-node's agent has no keep-alive, so use it only when its proxy support is needed.
+  const hasProxy = config.getCurrentCluster()?.proxyUrl !== undefined;
+  const agent = hasProxy && found.agent instanceof HttpAgent ? found.agent : undefined;
+  // client-node forwards only a fixed set of TLS options to its agent.
+  if (agent !== undefined && 'options' in agent)
+    Object.assign(agent, { options: { ...(agent.options as AgentOptions), ...TRUST } });
+  return { headers, tls, agent };
+};
 
 /**
- * In-cluster access with the Pod's service account. client-node supports this too, but the controller needs nothing
- * else from it in production and so avoids loading it.
+ * Access to the current context of a `KubeConfig`.
+ * @param load is called again whenever the credentials are renewed
+ * @param source names the configuration in errors
  */
-export const podAccess = async (
-  env: NodeJS.ProcessEnv = process.env,
-  directory = SERVICE_ACCOUNT,
-  clock: Clock = systemClock,
-): Promise<KubeAccess> => {
-  const host = env.KUBERNETES_SERVICE_HOST ?? '';
-  const port = env.KUBERNETES_SERVICE_PORT ?? '443';
-  const server = new URL(`https://${isIPv6(host) ? `[${host}]` : host}:${port}`);
-  const namespace = (await readFile(path.join(directory, 'namespace'), 'utf8')).trim();
-  const read = async (): Promise<Identity> => {
-    const [token, ca] = await Promise.all([
-      readFile(path.join(directory, 'token'), 'utf8'),
-      readFile(path.join(directory, 'ca.crt'), 'utf8'),
-    ]);
-    return { headers: { authorization: `Bearer ${token.trim()}` }, tls: { ca } };
+const accessThrough = (load: () => KubeConfig, source: string, clock: Clock): KubeAccess => {
+  const config = load();
+  const cluster = config.getCurrentCluster();
+  const context = config.getCurrentContext();
+  if (cluster === null) {
+    throw new Error(`${source}: context "${context}" has no cluster; select another with kubectl config use-context`);
+  }
+  const namespace = config.getContextObject(context)?.namespace?.trim();
+  return createRenewingAccess(new URL(cluster.server), namespace, () => readIdentity(load()), clock);
+};
+
+/**
+ * In-cluster access with the Pod's service account, to the server in `KUBERNETES_SERVICE_HOST` and `_PORT`.
+ * @param root the directory that contains `var/run/secrets`
+ */
+export const podAccess = async (root = '', clock: Clock = systemClock): Promise<KubeAccess> => {
+  const Config = await loadKubeConfig();
+  const pod = new Config();
+  pod.loadFromCluster(root);
+  const { users, contexts, currentContext } = pod;
+  if (contexts[0]?.namespace === undefined) {
+    throw new Error("the Pod's service account is not mounted; set automountServiceAccountToken: true, or KUBECONFIG");
+  }
+  // client-node guesses plain HTTP for the ports 80, 8080 and 8001. Like client-go, always use TLS.
+  const clusters = pod.clusters.map((cluster) => ({ ...cluster, server: cluster.server.replace(/^http:/, 'https:') }));
+  // Each renewal needs a new KubeConfig, because one keeps its token for a minute even after the server rejected it.
+  const load = (): KubeConfig => {
+    const config = new Config();
+    config.loadFromOptions({ clusters, users, contexts, currentContext });
+    return config;
   };
-  return createRenewingAccess(server, namespace, read, clock);
+  return accessThrough(load, "the Pod's service account", clock);
 };
 
 /**
@@ -173,48 +209,16 @@ export const kubeconfigAccess = async (
   options: { file?: string | undefined; context?: string | undefined } = {},
   clock: Clock = systemClock,
 ): Promise<KubeAccess> => {
-  // Import only the kubeconfig module, because the package index loads the models of every API.
-  const { KubeConfig } = await import('@kubernetes/client-node/dist/config.js');
-  const config = new KubeConfig();
+  const config = new (await loadKubeConfig())();
   if (options.file === undefined) config.loadFromDefault();
   else config.loadFromFile(options.file);
   if (options.context !== undefined) config.setCurrentContext(options.context);
-  const cluster = config.getCurrentCluster();
-  if (cluster === null) {
-    const where = options.file ?? process.env.KUBECONFIG ?? '~/.kube/config';
-    throw new Error(
-      `kubeconfig ${where}: context "${config.getCurrentContext()}" has no cluster; select another with kubectl config use-context`,
-    );
-  }
-  const read = async (): Promise<Identity> => {
-    const found: Parameters<typeof config.applyToHTTPSOptions>[0] = {};
-    await config.applyToHTTPSOptions(found);
-    const headers: Record<string, string> = {};
-    for (const [name, value] of Object.entries(found.headers ?? {})) headers[name.toLowerCase()] = String(value);
-    if (typeof found.auth === 'string') {
-      headers.authorization = `Basic ${Buffer.from(found.auth).toString('base64')}`;
-    }
-    const tls: Identity['tls'] = {};
-    for (const key of ['ca', 'cert', 'key', 'pfx', 'passphrase', 'rejectUnauthorized', 'servername'] as const) {
-      if (found[key] !== undefined) Object.assign(tls, { [key]: found[key] });
-    }
-    // client-node's agent has no keep-alive, so use it only when its proxy support is needed.
-    const agent = cluster.proxyUrl !== undefined && found.agent instanceof HttpAgent ? found.agent : undefined;
-    // client-node forwards only a fixed set of TLS options to its agent.
-    if (agent !== undefined && 'options' in agent)
-      Object.assign(agent, { options: { ...(agent.options as AgentOptions), ...TRUST } });
-    return { headers, tls, agent };
-  };
-  return createRenewingAccess(
-    new URL(cluster.server),
-    config.getContextObject(config.getCurrentContext())?.namespace,
-    read,
-    clock,
-  );
+  // One KubeConfig serves all renewals, because it holds the tokens of exec plugins and OIDC until they expire.
+  return accessThrough(() => config, `kubeconfig ${options.file ?? process.env.KUBECONFIG ?? '~/.kube/config'}`, clock);
 };
 
 /** Uses `KUBECONFIG` if it is set, otherwise the Pod's service account, otherwise kubectl's default file. */
-export const kubeAccess = async (env: NodeJS.ProcessEnv = process.env): Promise<KubeAccess> =>
-  (env.KUBECONFIG ?? '') === '' && (env.KUBERNETES_SERVICE_HOST ?? '') !== ''
-    ? await podAccess(env)
-    : await kubeconfigAccess();
+export const kubeAccess = (): Promise<KubeAccess> =>
+  (process.env.KUBECONFIG ?? '') === '' && (process.env.KUBERNETES_SERVICE_HOST ?? '') !== ''
+    ? podAccess()
+    : kubeconfigAccess();

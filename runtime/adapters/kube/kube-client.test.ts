@@ -10,6 +10,8 @@ import path from 'node:path';
 import { afterEach, describe, test } from 'node:test';
 import { fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { type FakeKube, startFakeKube } from '../../../test/fakes/fake-kube.ts';
+import { accessInPod } from '../../../test/fakes/service-account.ts';
+import { withEnv } from '../../../test/with-env.ts';
 import { KubeError, type KubeErrorReason, resources } from '../../ports/kube.ts';
 import { kubeAccess, kubeconfigAccess, plainAccess, podAccess } from './kube-access.ts';
 import { createKube } from './kube-client.ts';
@@ -333,20 +335,18 @@ describe('the Kubernetes client', () => {
   });
 
   describe('credentials', () => {
-    const account = async (token: string): Promise<string> => {
-      const directory = await mkdtemp(path.join(tmpdir(), 'account-'));
-      open.push(() => rm(directory, { recursive: true }));
-      await writeFile(path.join(directory, 'token'), `${token}\n`);
-      await writeFile(path.join(directory, 'ca.crt'), 'one');
-      await writeFile(path.join(directory, 'namespace'), 'etcd-system');
-      return directory;
-    };
-    const env = { KUBERNETES_SERVICE_HOST: 'fd00::1', KUBERNETES_SERVICE_PORT: '6443' };
+    const pod = { host: 'fd00::1', port: 6443, token: 'first\n', ca: 'one' };
 
-    test("are read from the Pod's files, and a rotated token is used within a minute on the same connections", async () => {
-      const directory = await account('first');
+    const writeKubeconfig = async (text: string): Promise<string> => {
+      const directory = await mkdtemp(path.join(tmpdir(), 'kubeconfig-'));
+      open.push(() => rm(directory, { recursive: true }));
+      await writeFile(path.join(directory, 'config'), text);
+      return path.join(directory, 'config');
+    };
+
+    test("are read from the Pod's files, and a rotated token is used within a minute on the same connections", async (t) => {
       const clock = fakeClock();
-      const access = await podAccess(env, directory, clock);
+      const { access, directory } = await accessInPod(t, pod, clock);
       assert.equal(access.server.href, 'https://[fd00::1]:6443/');
       assert.equal(access.namespace, 'etcd-system');
       const first = await access.credentials();
@@ -359,18 +359,26 @@ describe('the Kubernetes client', () => {
       assert.equal(second.agent, first.agent);
     });
 
-    test('get a new agent when the CA changes, because the old one trusts the wrong CA', async () => {
-      const directory = await account('token');
-      const access = await podAccess(env, directory, fakeClock());
+    test('of a Pod are sent over TLS on every port', async (t) => {
+      const { access } = await accessInPod(t, { ...pod, port: 8080 });
+      assert.equal(access.server.href, 'https://[fd00::1]:8080/');
+      assert.equal(String(((await access.credentials()).agent as HttpsAgent).options.ca), 'one');
+    });
+
+    test("are an error at the start if the Pod's service account is not mounted", async () => {
+      await assert.rejects(podAccess('/nonexistent'), /service account is not mounted/);
+    });
+
+    test('get a new agent when the CA changes, because the old one trusts the wrong CA', async (t) => {
+      const { access, directory } = await accessInPod(t, pod, fakeClock());
       const first = await access.credentials();
       await writeFile(path.join(directory, 'ca.crt'), 'two');
       access.expire();
       assert.notEqual((await access.credentials()).agent, first.agent);
     });
 
-    test('fail the call if they are unreadable, and are reloaded by the next one', async () => {
-      const directory = await account('token');
-      const access = await podAccess(env, directory, fakeClock());
+    test('fail the call if they are unreadable, and are reloaded by the next one', async (t) => {
+      const { access, directory } = await accessInPod(t, pod, fakeClock());
       await rm(path.join(directory, 'token'));
       const kube = createKube({ access });
       assert.equal((await expectKubeError(kube.get(at))).reason, 'Unavailable');
@@ -378,19 +386,25 @@ describe('the Kubernetes client', () => {
       assert.equal((await access.credentials()).headers.authorization, 'Bearer back');
     });
 
-    test('time out if loading hangs', async () => {
-      const directory = await account('token');
+    test('time out if a credential plugin hangs', async () => {
+      const file = await writeKubeconfig('');
+      const pipe = `${file}.pipe`;
+      execFileSync('mkfifo', [pipe]);
+      await writeFile(
+        file,
+        `current-context: a
+contexts: [{name: a, context: {cluster: a, user: a}}]
+clusters: [{name: a, cluster: {server: 'https://one.example'}}]
+users: [{name: a, user: {exec: {command: cat, args: ['${pipe}']}}}]
+`,
+      );
       const clock = fakeClock();
-      const access = await podAccess(env, directory, clock);
-      const token = path.join(directory, 'token');
-      await rm(token);
-      execFileSync('mkfifo', [token]);
-      const call = expectKubeError(createKube({ access }).get(at));
+      const call = expectKubeError(createKube({ access: await kubeconfigAccess({ file }, clock) }).get(at));
       await clock.armed(1);
       await clock.advance(10_000);
       assert.equal((await call).reason, 'Timeout');
-      // Unblocks the read that is still waiting for a writer.
-      await writeFile(token, 'late');
+      // Ends the plugin, which is still waiting for a writer.
+      await writeFile(pipe, '{"status": {"token": "late"}}');
     });
 
     test('are reloaded after a 401, and the call is retried once', async () => {
@@ -410,10 +424,7 @@ describe('the Kubernetes client', () => {
     });
 
     test("are taken from the kubeconfig's current context", async () => {
-      const directory = await account('unused');
-      const file = path.join(directory, 'config');
-      await writeFile(
-        file,
+      const file = await writeKubeconfig(
         `apiVersion: v1
 kind: Config
 current-context: two
@@ -441,17 +452,9 @@ users:
     });
 
     test("prefer KUBECONFIG to the Pod's service account, so that a developer in a Pod can target another cluster", async () => {
-      const directory = await account('unused');
-      const file = path.join(directory, 'config');
-      await writeFile(file, 'current-context: a\ncontexts: []\nclusters: []\nusers: []\n');
-      const before = process.env.KUBECONFIG;
-      process.env.KUBECONFIG = file;
-      try {
-        await assert.rejects(kubeAccess({ ...env, KUBECONFIG: file }), /has no cluster/);
-      } finally {
-        if (before === undefined) delete process.env.KUBECONFIG;
-        else process.env.KUBECONFIG = before;
-      }
+      const file = await writeKubeconfig('current-context: a\ncontexts: []\nclusters: []\nusers: []\n');
+      const variables = { KUBERNETES_SERVICE_HOST: pod.host, KUBERNETES_SERVICE_PORT: '6443' };
+      await assert.rejects(withEnv({ ...variables, KUBECONFIG: file }, kubeAccess), /has no cluster/);
     });
   });
 });

@@ -1,16 +1,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createSecureServer, type Http2SecureServer, type ServerHttp2Session } from 'node:http2';
 import { createServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import type { Server } from 'node:tls';
 import { createCa, serverIdentity } from '../../../test/e2e/own-secrets.ts';
+import { accessInPod } from '../../../test/fakes/service-account.ts';
 import { type Kube, KubeError, resources, type WatchEvent } from '../../ports/kube.ts';
-import { podAccess } from './kube-access.ts';
 import { createKube } from './kube-client.ts';
 
 const ca = createCa('kubernetes');
@@ -22,14 +19,8 @@ const connectTo = async (t: TestContext, server: Server): Promise<Kube> => {
   server.listen(0, 'localhost');
   await once(server, 'listening');
   t.after(() => server.close());
-  const directory = await mkdtemp(path.join(tmpdir(), 'account-'));
-  t.after(() => rm(directory, { recursive: true }));
-  const files = { token: 'word', 'ca.crt': ca.certificate, namespace: 'default' };
-  for (const [name, text] of Object.entries(files)) await writeFile(path.join(directory, name), text);
   const { port } = server.address() as AddressInfo;
-  const env = { KUBERNETES_SERVICE_HOST: 'localhost', KUBERNETES_SERVICE_PORT: String(port) };
-  const access = await podAccess(env, directory);
-  t.after(() => access.close());
+  const { access } = await accessInPod(t, { host: 'localhost', port, token: 'word', ca: ca.certificate });
   return createKube({ access });
 };
 

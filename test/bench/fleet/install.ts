@@ -96,7 +96,7 @@ const writeCredentials = async (directory: string): Promise<URL> => {
   const { server, 'certificate-authority': caFile } = config.clusters[0].cluster;
   config.users[0].user.token = await createToken(CROSSPLANE_NAMESPACE, 'crossplane');
   await writeFiles(directory, { 'crossplane.kubeconfig': JSON.stringify(config) });
-  // With a kubeconfig the runtime would load a library that it never loads in a Pod. This path is on a private mount.
+  // The controller authenticates as it does in a Pod. This path is on a private mount.
   await writeFiles('/var/run/secrets/kubernetes.io/serviceaccount', {
     namespace: systemNamespace,
     token: await createToken(systemNamespace, runtimeName),
