@@ -3,13 +3,13 @@ import { test } from 'node:test';
 import { slowdown, startTimeout } from './timeout.ts';
 
 /** The second in which a timeout of ten seconds expires, given the load of two CPUs in each second. */
-const expiry = (loadAt: (second: number) => number): number => {
+const expiry = (loadAt: (second: number) => number, reports: string[] = []): number => {
   let second = 0;
-  const hasExpired = startTimeout(
-    9_999,
-    () => slowdown(loadAt(second), 2),
-    () => second * 1_000,
-  );
+  const hasExpired = startTimeout(9_999, {
+    currentSlowdown: () => slowdown(loadAt(second), 2),
+    now: () => second * 1_000,
+    report: (line) => reports.push(`${second}: ${line}`),
+  });
   while (!hasExpired()) second += 1;
   return second;
 };
@@ -27,4 +27,11 @@ test('time lost to load stays credited after the load has dropped', () => {
     expiry((second) => (second <= 8 ? 4 : 0)),
     14,
   );
+});
+
+test('a wait is reported once when it outlasts its nominal timeout, and not if that expires on time', () => {
+  const reports: string[] = [];
+  expiry(() => 0, reports);
+  expiry(() => 4, reports);
+  assert.match(reports.join('\n'), /^10: extended the timeout of 9.999 s for the wait at timeout\.test\.ts:\d+$/);
 });

@@ -31,7 +31,7 @@ export const eventually = async <T>(
 ): Promise<T> => {
   const { deadlineMs = 60_000, everyMs, strict } = options;
   const began = performance.now();
-  const hasExpired = strict ? startTimeout(deadlineMs, () => 1) : startTimeout(deadlineMs);
+  const hasExpired = startTimeout(deadlineMs, { what: `until ${what}`, ...(strict && { currentSlowdown: () => 1 }) });
   for (;;) {
     try {
       return await probe();

@@ -80,6 +80,16 @@ describe('the runner passes, and reports', () => {
     assert.equal(status, 0);
   });
 
+  test('a wait that outlasted its nominal timeout', async () => {
+    const { status, output, notes } = await runGate(`
+      import { startTimeout } from ${JSON.stringify(import.meta.resolve('../timeout.ts'))};
+      const times = [0, 2_000];
+      test('waits', () => void startTimeout(1_000, { currentSlowdown: () => 3, now: () => times.shift() })());`);
+    assert.match(notes, /^extended the timeout of 1 s for the wait at a\.test\.mjs:\d+ \(.*a\.test\.mjs\)\n$/);
+    assert.ok(output.endsWith(`! ${notes}1 passed, 0 failed\n`), output);
+    assert.equal(status, 0);
+  });
+
   test('the retry of a listed file with its first failure', async () => {
     const { status, output, notes } = await runGate(FAILS_ONCE, { retry: 'back-off' });
     assert.match(notes, /^retried .*a\.test\.mjs after: races .*: lost the race\n$/);

@@ -4,6 +4,7 @@ import { relative, resolve } from 'node:path';
 import { type EventData, type RunOptions, run } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { secondsSince } from '../../scripts/lib/progress.ts';
+import { EXTENDED } from '../timeout.ts';
 import { type Exceptions, exceptions as listedExceptions } from './exceptions.ts';
 import { root } from './suites.ts';
 
@@ -12,7 +13,7 @@ export type Result = {
   readonly failed: number;
   /** One line per failure, repeated at the end of the output because full messages can be long. */
   readonly failures: readonly string[];
-  /** One line per allowed skip and per retry. */
+  /** One line per allowed skip, retry and extended timeout. */
   readonly notes: readonly string[];
 };
 
@@ -69,11 +70,13 @@ async function runOnce(path: string, options: FileOptions): Promise<Result> {
   const { verbose = false, exceptions = listedExceptions } = options;
   const started = performance.now();
   const results: Result[] = [];
+  const extended: Result[] = [];
   let stderr = '';
   const file = resolve(root, path);
   const stream = run({ files: [file], cwd: root, argv, execArgv, env: { ...env, [NOTES_FILE]: undefined }, timeout });
   stream.on('test:stderr', ({ message }) => {
     stderr = (stderr + message).slice(-4_000);
+    if (message.startsWith(EXTENDED)) extended.push(note(`${message.trim()} (${path})`));
   });
   stream.on('test:pass', (event) => {
     const result = evaluatePass(event, path, exceptions);
@@ -103,7 +106,7 @@ async function runOnce(path: string, options: FileOptions): Promise<Result> {
   const { passed, failed } = result;
   const outcome = failed === 0 ? `✔ ${path}  ${passed} passed` : `✖ ${path}  ${passed} passed, ${failed} failed`;
   print(`   ${outcome}  ${secondsSince(started)}`);
-  return result;
+  return sumResults([result, ...extended]);
 }
 
 /** Runs the files in the given order. Those that may be retried are, once the others have finished and one at a time. */

@@ -15,7 +15,7 @@ type Result = {
   readonly seconds: number;
   /** Keeps a flaky suite visible after it has passed. */
   readonly attempts: number;
-  /** The allowed skips and the retries of the last attempt. */
+  /** The allowed skips, retries and extended timeouts of the last attempt. */
   readonly notes: readonly string[];
 };
 
@@ -76,7 +76,7 @@ export async function runRemaining(checkout: Checkout, suites: readonly Suite[],
   }
 }
 
-const HEADER = ['| Suite | Result | Seconds | Attempts | Skips and retries |', '|---|---|---|---|---|'];
+const HEADER = ['| Suite | Result | Seconds | Attempts | Notes |', '|---|---|---|---|---|'];
 
 /** The results as a Markdown table, and whether every suite has passed. */
 export async function summarize(
