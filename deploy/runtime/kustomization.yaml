@@ -11,5 +11,6 @@ resources:
   - deletion-policy.yaml
   - size-policy.yaml
   - change-policy.yaml
+  - retention-policy.yaml
   - deployment.yaml
   - ../../runtime/crds

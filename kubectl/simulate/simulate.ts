@@ -39,6 +39,7 @@ import {
 } from './cluster-copy.ts';
 import { describeConsequences, type Settings } from './consequences.ts';
 import { causeOf, describeStep, diffObjects, finalizeSteps, isMember, type Objects, otherObjects } from './describe.ts';
+import { retentionRemarks } from './retention.ts';
 
 /** The API server gives a Service its address, and the functions render some objects only once they know it. */
 const withAddress = (object: object): object => {
@@ -238,7 +239,10 @@ export const simulate = (
   const { continuous, suspend } = scheduleSpec(first.objects, SCHEDULE_KEY) ?? {};
   // The copy has no archiver, so the planner never closes the archive in the simulation.
   const closes = continuous !== undefined && suspend !== true && run.steps.some((step) => step.do === 'StopMember');
-  const changes = (key: string) => archiveRemarks(scheduleSpec(before.objects, key), scheduleSpec(first.objects, key));
+  const changes = (key: string) =>
+    [retentionRemarks, archiveRemarks].flatMap((remarksOn) =>
+      remarksOn(scheduleSpec(before.objects, key), scheduleSpec(first.objects, key)),
+    );
   const objects = diffObjects(before.objects, first.objects);
   const dropsOldNames = objects.some(({ change, kind }) => change === 'Deleted' && kind === 'EndpointSlice');
   const [from, to] = [settingsOf(before.objects), settingsOf(final)];

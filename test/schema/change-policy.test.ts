@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { API_VERSION } from '../../api/names.ts';
+import { retentionRemarks } from '../../kubectl/simulate/retention.ts';
+import { mergePatchBetween } from '../bad-commits/table.ts';
 import { type ApiServer, startApiServer } from './apiserver.ts';
 import { convertXrd } from './definitions.ts';
 import { applyPolicies } from './policy-waits.ts';
@@ -16,7 +18,7 @@ let counter = 0;
 before(async () => {
   server = await startApiServer();
   await server.define(await convertXrd(join(import.meta.dirname, '../../xrds/etcdcluster.yaml')));
-  await applyPolicies(server, 'runtime/change-policy.yaml');
+  await applyPolicies(server, 'runtime/change-policy.yaml', 'runtime/retention-policy.yaml');
 });
 after(() => server[Symbol.asyncDispose]());
 
@@ -29,7 +31,7 @@ const warningsFor = async (spec: object, patch: object, status: object): Promise
   await server.request('PATCH', `${CLUSTERS}/${metadata.name}/status`, { status });
   const { code, body, warnings } = await server.request('PATCH', `${CLUSTERS}/${metadata.name}`, { spec: patch });
   assert.equal(code, 200, body.message);
-  return warnings.split("with binding 'etcd-operator-lasting-change': ").slice(1);
+  return warnings.split(/with binding '[\w-]+': /).slice(1);
 };
 
 const client = { serverSecretRef: { name: 'server' } };
@@ -65,3 +67,38 @@ for (const [what, spec, patch, expected] of EDITS) {
     assert.deepEqual(await warningsFor(spec, patch, { phase: 'Bootstrapping' }), []);
   });
 }
+
+const destination = { pvc: { claimName: 'backups' } };
+const second = { destination: { pvc: { claimName: 'copies' } } };
+const fieldsIn = (texts: readonly string[]): string[] =>
+  texts.join().match(/(second\.)?(retention\.\w+|(continuous\.)?keepFor)/g) ?? [];
+
+const RETENTION: readonly (readonly [before: object, after: object, lowered: readonly string[]])[] = [
+  [{}, { keepLast: 7 }, ['keepLast']],
+  [{ keepLast: 7 }, {}, []],
+  [{ keepLast: 7 }, { keepLast: 8, keepDaily: 1 }, []],
+  [{ keepLast: 7, keepWeekly: 4 }, { keepLast: 6 }, ['keepLast', 'keepWeekly']],
+  [{}, { maxAge: '999999999d', maxTotalSize: '100Ti' }, ['maxAge', 'maxTotalSize']],
+  [{ maxAge: '2d', maxTotalSize: '1Gi' }, { maxAge: '47h', maxTotalSize: '1000Mi' }, ['maxAge', 'maxTotalSize']],
+  [{ maxAge: '2d', maxTotalSize: '1Gi' }, { maxAge: '2880m', maxTotalSize: '1073741824' }, []],
+  [{ maxAge: '2d', maxTotalSize: '1Gi' }, {}, []],
+];
+
+for (const [from, to, lowered] of RETENTION) {
+  test(`the API server and plan agree on the retention ${JSON.stringify(from)} becoming ${JSON.stringify(to)}`, async () => {
+    const expected = lowered.map((field) => `retention.${field}`);
+    const patch = { backup: { retention: mergePatchBetween({ ...from }, { ...to }) } };
+    const warnings = await warningsFor({ backup: { destination, retention: from, second } }, patch, RUNNING);
+    assert.deepEqual(fieldsIn(warnings), [...expected, ...expected.map((field) => `second.${field}`)]);
+    assert.deepEqual(fieldsIn(retentionRemarks({ retention: from }, { retention: to })), expected);
+  });
+}
+
+test('a shorter keepFor gets a warning for each store that inherits it, and stopping the archive gets none', async () => {
+  const backup = { destination, continuous: { keepFor: '30d' }, second };
+  const shorter = { backup: { continuous: { keepFor: null } } };
+  assert.deepEqual(fieldsIn(await warningsFor({ backup }, shorter, RUNNING)), ['continuous.keepFor', 'second.keepFor']);
+  const own = { backup: { ...backup, second: { ...second, keepFor: '30d' } } };
+  assert.deepEqual(fieldsIn(await warningsFor(own, shorter, RUNNING)), ['continuous.keepFor']);
+  assert.deepEqual(await warningsFor({ backup }, { backup: { continuous: null } }, RUNNING), []);
+});
