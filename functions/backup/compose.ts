@@ -16,6 +16,7 @@ import type { Compose, Condition, Resource, RunFunctionRequest } from '../compos
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
+import { fieldSources, withSources } from '../status/sources.ts';
 
 export const SCHEDULE_KEY = 'backup';
 export const SECOND_SCHEDULE_KEY = 'backup-second';
@@ -49,8 +50,12 @@ export const composeBackup: Compose = handleRenderErrors((request) => {
     },
     conditions: [
       worseOf(
-        scheduleHealth(request, SCHEDULE_KEY, first.destination),
-        second && inSecondStore(cluster, scheduleHealth(request, SECOND_SCHEDULE_KEY, second.destination)),
+        withFields(request, 'backup', scheduleHealth(request, SCHEDULE_KEY, first.destination)),
+        second &&
+          inSecondStore(
+            cluster,
+            withFields(request, 'backup.second', scheduleHealth(request, SECOND_SCHEDULE_KEY, second.destination)),
+          ),
       ),
     ],
     ttlSeconds: ttlSeconds(request, cluster),
@@ -160,6 +165,22 @@ const scheduleHealth = (request: RunFunctionRequest, key: string, destination: E
   return hasDestination && (wasHealthy || hasObservedGeneration(schedule))
     ? health
     : pending('The operator has not yet seen the change of spec.backup.');
+};
+
+/** The fields that can cause a problem with the store that is configured below this path. */
+const fieldsByReason = (path: string): { readonly [reason: string]: readonly string[] | undefined } =>
+  ({
+    BackupFailed: [`${path}.destination`],
+    BackupBlocked: [`${path}.destination`, 'helperPods.resources'],
+    ProofBlocked: ['helperPods.resources', 'helperPods.proofVolume.storageClassName'],
+  }) satisfies { [R in Reason]?: string[] };
+
+/** The schedule's message knows neither the EtcdCluster's fields nor the policies that have set them. */
+const withFields = (request: RunFunctionRequest, path: string, health: Condition): Condition => {
+  const fields = fieldsByReason(path)[health.reason];
+  return fields === undefined
+    ? health
+    : { ...health, message: withSources(health.message ?? '', fieldSources(request, fields)) };
 };
 
 const inSecondStore = ({ name }: Cluster, health: Condition): Condition => ({
