@@ -1,5 +1,5 @@
 import { isLongStuck } from '../../api/conditions.ts';
-import type { EtcdQuorum, EtcdQuorumPendingTLS } from '../../api/generated/etcdquorum.gen.ts';
+import type { EtcdQuorum, EtcdQuorumPendingTLS, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { parseOrdinal } from '../../api/names.ts';
 import { asRecord, type Cluster } from './cluster.ts';
 import { findCondition, isConditionTrue, storedReady, transitionTimes } from './conditions.ts';
@@ -11,6 +11,10 @@ export const CERTIFICATES_KEY = 'certificates';
 
 export const observedQuorum = (request: RunFunctionRequest): EtcdQuorum | undefined =>
   request.observed?.resources?.[QUORUM_KEY]?.resource as EtcdQuorum | undefined;
+
+/** False if the status belongs to an earlier EtcdCluster with the same name. */
+export const isOwnStatus = ({ clusterUID }: EtcdQuorumStatus, uid: string): boolean =>
+  uid === '' || clusterUID === undefined || clusterUID === uid;
 
 /** Whether the controller reports that no member uses this part of the EtcdQuorum's `spec.tls`, or is about to. */
 export const isTlsPending = (request: RunFunctionRequest, part: EtcdQuorumPendingTLS): boolean =>

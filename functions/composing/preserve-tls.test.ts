@@ -286,10 +286,10 @@ describe('TLS that has not taken effect', () => {
   test("is in the EtcdCluster's status only while its own EtcdQuorum reports it", () => {
     const composed = rendered({ tls: own }, {});
     const projected = (observed: Observed): unknown => {
-      const request = buildRequest('Status', { tls: own }, { observed });
+      const request = buildRequest('Members', { tls: own }, { observed });
       const { resource } = observedCluster({ tls: own }, { clusterID: ID, pendingTLS: ['Client'] });
       const composite = { resource: { ...resource, metadata: { name: 'demo', namespace: 'team-a', uid: 'u' } } };
-      const { desired } = composeStatus({ ...request, observed: { ...request.observed, composite } });
+      const { desired } = composeMembers({ ...request, observed: { ...request.observed, composite } });
       return asRecord(asRecord(desired?.composite?.resource).status).pendingTLS;
     };
     assert.deepEqual(projected(withPending(composed, ['Client'])), ['Client']);

@@ -5,7 +5,7 @@ import { asRecord } from '../composing/cluster.ts';
 import { clusterSpec, policy, reconcile } from '../policy/policy.fixture.ts';
 
 /** The outcome of an edit of a running cluster under a policy that allows one member and requires client TLS. */
-const afterEdit = (before: Partial<EtcdClusterSpec>, after: Partial<EtcdClusterSpec>) => {
+const afterEdit = (before: Partial<EtcdClusterSpec>, after: Partial<EtcdClusterSpec>, reported = {}) => {
   const policies = [
     policy('small', {
       limits: { replicas: [1], required: ['tls.client'] },
@@ -13,7 +13,9 @@ const afterEdit = (before: Partial<EtcdClusterSpec>, after: Partial<EtcdClusterS
     }),
   ];
   const { resources = {} } = reconcile({ claim: clusterSpec({ replicas: 1, ...before }), policies }).desired;
-  const quorum = { resource: { ...resources.quorum?.resource, status: { phase: 'Running', clusterID: 'c1' } } };
+  const quorum = {
+    resource: { ...resources.quorum?.resource, status: { phase: 'Running', clusterID: 'c1', ...reported } },
+  };
   const claim = clusterSpec({ replicas: 1, ...after });
   const { desired, conditions } = reconcile({ claim, policies, observed: { ...resources, quorum } });
   const { pendingTLS, smallestVolumeSize, pendingStorageClass } = asRecord(
@@ -29,6 +31,11 @@ test('an edit that a policy rejects is reported as pending, so that the API serv
   const storage = { size: '8Gi', storageClassName: 'fast', replaceVolumes: true };
   const edit = { replicas: 3, tls: { managed: true }, storage };
   assert.deepEqual(afterEdit(before, edit), ['PolicyRefused', ['Mutual', 'Peer'], '1Gi', true]);
+});
+
+test('what the controller reports as pending adds to what is rejected', () => {
+  const [, pendingTLS] = afterEdit(before, { replicas: 3, tls: { managed: true } }, { pendingTLS: ['Client'] });
+  assert.deepEqual(pendingTLS, ['Client', 'Mutual', 'Peer']);
 });
 
 test('nothing is pending for an accepted edit until the controller says so', () => {

@@ -9,7 +9,7 @@ import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { compare } from '../../api/util/quantity.ts';
 import type { AcceptedSpec } from '../composing/accepted.ts';
 import { asRecord, clusterAsWritten, DEFAULT_VOLUME_SIZE } from '../composing/cluster.ts';
-import { isTlsPending, observedQuorum } from '../composing/cluster-state.ts';
+import { isOwnStatus, isTlsPending, observedQuorum } from '../composing/cluster-state.ts';
 import { withManagedTls } from '../composing/managed-tls.ts';
 import { smallestSizeInUse } from '../composing/preserve-storage.ts';
 import type { RunFunctionRequest } from '../composing/protocol.ts';
@@ -23,10 +23,11 @@ const hasTlsPart = ({ tls: { client, peer } = {} }: EtcdClusterSpec, part: EtcdQ
 };
 
 const pendingChanges = (request: RunFunctionRequest, { etcdCluster, refusal }: AcceptedSpec): EtcdCluster['status'] => {
-  const { name, spec: accepted } = etcdCluster;
+  const { name, uid, spec: accepted } = etcdCluster;
+  const isOwn = isOwnStatus(observedQuorum(request)?.status ?? {}, uid);
   const written = withManagedTls(name, clusterAsWritten(request).spec);
   const pendingTLS = TLS_PARTS.filter(
-    (part) => isTlsPending(request, part) || (hasTlsPart(written, part) && !hasTlsPart(accepted, part)),
+    (part) => (isOwn && isTlsPending(request, part)) || (hasTlsPart(written, part) && !hasTlsPart(accepted, part)),
   );
   const size = smallestSizeInUse(request) ?? String(accepted.storage?.size ?? DEFAULT_VOLUME_SIZE);
   // Without a refusal, another class than the written one is a policy's default.

@@ -25,6 +25,7 @@ import {
   hasFinishedBootstrap,
   hasObservedGeneration,
   isNonEmptyString,
+  isOwnStatus,
   observedQuorum,
   ttlSeconds,
   UNSETTLED_SECONDS,
@@ -332,9 +333,8 @@ const oldMembersLeft = (status: EtcdQuorumStatus | undefined, cluster: Cluster):
   (cluster.spec.takeover === undefined ? undefined : cluster.status.oldMembers);
 
 const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus => {
-  // The status may belong to an earlier EtcdCluster with the same name, whose cluster ID would prevent the new one from
-  // bootstrapping.
-  const isOwn = cluster.uid === '' || status.clusterUID === undefined || status.clusterUID === cluster.uid;
+  // The cluster ID of an earlier EtcdCluster would prevent the new one from bootstrapping.
+  const isOwn = isOwnStatus(status, cluster.uid);
   const clusterID = (isOwn ? status.clusterID : undefined) ?? cluster.status.clusterID;
   const lastRecovery = isOwn ? status.recovered?.at(-1)?.lost?.message : undefined;
   return {
@@ -347,7 +347,7 @@ const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus
     ...(status.caChange === undefined ? {} : { caChange: status.caChange.phase }),
     ...omitUndefined({
       certificatesExpireAt: status.certificatesExpireAt,
-      pendingTLS: isOwn ? status.pendingTLS : undefined,
+
       smallestVolumeSize: isOwn ? status.smallestVolumeSize : undefined,
       growth: isOwn ? status.growth : undefined,
       authEnabled: status.authEnabled,

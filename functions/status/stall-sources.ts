@@ -37,7 +37,7 @@ const OTHER_FIELDS: FieldsByReason = {
   VolumeNotProvisioned: ['storage.size', 'storage.storageClassName'],
   VolumeNotGrown: ['storage.size'],
   SpaceExhausted: ['options.quotaBackendBytes'],
-  SecretMissing: ['tls', 'auth.rootCredentialsSecretRef'],
+  SecretMissing: ['tls', 'auth.rootCredentialsSecretRef', 'auth.jwt.secretRef'],
   ReplacementHeld: ['storage.size', 'storage.storageClassName'],
   NamesRefused: ['tls.client', 'externalService.names'],
   ExternalServiceRefused: ['externalService'],
