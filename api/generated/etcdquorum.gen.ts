@@ -2923,6 +2923,12 @@ export interface EtcdQuorumStatus {
    */
   clientCA?: string;
   /**
+   * For each certificate (server, peer, client, consumer or gateway), the last Secret in the spec that was usable.
+   */
+  certificateSecrets?: {
+    [k: string]: string;
+  };
+  /**
    * Host name that clients are given instead of the client Service, because the server certificate is not valid for that Service. Otherwise unset.
    */
   clientHost?: string;

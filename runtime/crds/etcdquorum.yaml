@@ -1139,6 +1139,10 @@ spec:
                       items: {type: string, description: A DNS name or IP address.}
                 authEnabled: {type: boolean, description: Whether etcd authentication is enabled.}
                 clientCA: {type: string, description: 'CA certificates (PEM) for verifying members, from ca.crt of the server Secret. Contains the old and the new CA during a rotation. Unset without client TLS.'}
+                certificateSecrets:
+                  type: object
+                  additionalProperties: {type: string}
+                  description: For each certificate (server, peer, client, consumer or gateway), the last Secret in the spec that was usable.
                 clientHost: {type: string, description: 'Host name that clients are given instead of the client Service, because the server certificate is not valid for that Service. Otherwise unset.'}
                 operation:
                   type: object

@@ -62,17 +62,17 @@ const readSource = (
   view: SecretView,
   { secretName, key, signMethod }: SigningKey,
 ): Buffer | NonNullable<ObservedSigningKey['problem']> => {
-  const problem = (reason: SecretReason, what: string) => ({
+  const problem = (reason: SecretReason, what: string, field = 'secretRef') => ({
     reason,
-    message: `Secret ${secretName}, which holds the key that signs JWTs: ${what}`,
+    message: `Secret ${secretName}, which holds the key that signs JWTs: ${what}. Check spec.auth.jwt.${field}`,
   });
   if (view.is === 'unread') return problem('SecretUnread', view.why);
   if (view.is === 'absent') return problem('SecretMissing', 'it does not exist in this namespace');
   const file = secretBytes(view.secret, key);
-  if (file === undefined) return problem('SecretIncomplete', `it has no ${key}`);
+  if (file === undefined) return problem('SecretIncomplete', `it has no ${key}`, 'secretRef.key');
   if (file.length > MAX_KEY_BYTES) return problem('SecretTooLarge', `${key} exceeds ${MAX_KEY_BYTES} bytes`);
   const why = describeUnusableKey(file, signMethod);
-  return why === undefined ? file : problem('KeyMismatch', `${key} ${why}`);
+  return why === undefined ? file : problem('KeyMismatch', `${key} ${why}`, 'signMethod and the key');
 };
 
 /** By cached Secret, which a watch event replaces, so that a key is not parsed in every reconcile. */

@@ -2,6 +2,7 @@
 
 import type { Hold } from '../cluster/hold.ts';
 import { NOTHING, wait } from '../cluster/hold.ts';
+import { findNewSecretProblem } from '../cluster/named-secrets.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { type ClusterState, isBootstrapped, type Listed, type Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -48,13 +49,14 @@ const nextGatewayStep = (s: Recorded, gateway: ObservedCertificate): Step | unde
   return isInUse ? gatewayStep(s, gateway) : undefined;
 };
 
-/** A certificate that the spec only adds holds back nothing here, because no member's next Pod needs it. */
+/** A certificate that the spec only adds or replaces holds back nothing here, because no member's next Pod needs it. */
 const holdForCertificates = (s: Recorded, unusable: readonly ObservedCertificate[]): Hold | undefined => {
   const needed = unusable.find(
     ({ role }) => !isBootstrapped(s) || s.slots.some(({ member }) => needsCertificate(member.spec.tls, role)),
   );
   const certificate = needed ?? unusable[0];
-  const problem = certificate && findCertificateBlocker(s, certificate);
+  const blocker = certificate && findCertificateBlocker(s, certificate);
+  const problem = needed === undefined ? (findNewSecretProblem(s.observed) ?? blocker) : blocker;
   if (problem === undefined) return undefined;
   const hold = holdForSecret(s, problem);
   return needed === undefined

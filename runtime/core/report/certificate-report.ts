@@ -5,6 +5,7 @@ import { clientServiceHost } from '../../../api/names.ts';
 import { currentCaRotation, describeCaRotation, findCertificateBlocker, takenCopy } from '../certificates/ca-change.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
+import { usableSecrets } from '../cluster/named-secrets.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import {
   clientHostOf,
@@ -62,7 +63,7 @@ export const certificatesCondition = (s: ClusterState): ConditionValue | undefin
 
 export const certificateStatus = (
   s: ClusterState,
-): Pick<ReportedFields, 'caChange' | 'certificatesExpireAt' | 'clientCA' | 'clientHost'> => {
+): Pick<ReportedFields, 'caChange' | 'certificateSecrets' | 'certificatesExpireAt' | 'clientCA' | 'clientHost'> => {
   const { certificates = [] } = s.observed;
   const first = firstToExpire(certificates);
   const clientCA = trustBundle(
@@ -72,6 +73,7 @@ export const certificateStatus = (
   const since = s.quorum?.status.caChange?.since ?? new Date(s.observed.now).toISOString();
   return {
     caChange: change === undefined ? undefined : { phase: change.phase, certificates: change.certificates, since },
+    certificateSecrets: usableSecrets(s.observed),
     certificatesExpireAt: first === undefined ? undefined : new Date(first.notAfter).toISOString(),
     clientCA: clientCA === '' ? undefined : clientCA,
     clientHost: fallbackHost(s),

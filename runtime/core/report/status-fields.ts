@@ -50,6 +50,7 @@ const FIELDS = {
   snapshots: ESSENTIAL,
   survivors: ESSENTIAL,
 
+  certificateSecrets: DETAIL,
   certificatesExpireAt: DETAIL,
   clientCA: DETAIL,
   clientHost: DETAIL,

@@ -40,6 +40,7 @@ export const couldServe = (s: ClusterState, slot: Slot): boolean =>
     ? slot.entry.value?.isLearner === false
     : s.occupied.length <= 2 && s.occupied.every((other) => other === slot || other.pod?.etcd.known === true);
 
+/** If etcd exits cleanly when it is evicted for its own storage limit, the Pod is `Succeeded` and has no message. */
 const evicted: Check = (_, __, pod) =>
   isTerminal(pod)
     ? { reason: 'Evicted', message: `the kubelet ended Pod ${pod.name}: ${pod.endedBecause ?? 'see its Events'}` }

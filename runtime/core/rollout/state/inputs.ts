@@ -1,6 +1,7 @@
 /** Finds the Secrets that the spec adds to the members, and that they cannot use yet. */
 
 import type { EtcdQuorumStatus } from '../../../../api/generated/etcdquorum.gen.ts';
+import { findNewSecretProblem } from '../../cluster/named-secrets.ts';
 import type { Observed, ObservedPod } from '../../cluster/observed.ts';
 import type { CertificateRole } from '../../cluster/trust.ts';
 import { currentCertificate } from '../../cluster/trust.ts';
@@ -44,7 +45,7 @@ export const lacksNewCertificate = (observed: Observed, role: MemberRole): boole
 
 /** Whether a Pod with the spec's settings would mount a Secret that is missing or unusable. */
 export const lacksNewInput = (observed: Observed): boolean =>
-  MEMBER_ROLES.some((role) => lacksNewCertificate(observed, role)) ||
+  MEMBER_ROLES.some((role) => lacksNewCertificate(observed, role) || findNewSecretProblem(observed)?.role === role) ||
   observed.signingKeys?.keys.some(({ isInSpec, problem, copy }) => isInSpec && problem && copy === 'missing') === true;
 
 /** The parts of `spec.tls` that no member uses. */
