@@ -5,12 +5,11 @@
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
-import { Skipped } from './skipped.ts';
 
 /** The tests of a module by name, which it exports as `cases`. */
 export type Cases = ReadonlyMap<string, () => Promise<void>>;
 
-type Failure = { readonly message: string; readonly stack: string | undefined; readonly isSkip?: boolean };
+type Failure = { readonly message: string; readonly stack: string | undefined };
 
 /** Registers a test for each case of the module at `url`, or for every `of`th case starting at `nth`. */
 export const testInWorker = async (url: URL, nth = 0, of = 1): Promise<void> => {
@@ -19,13 +18,12 @@ export const testInWorker = async (url: URL, nth = 0, of = 1): Promise<void> => 
   // An idle worker must not keep the process alive.
   worker.unref();
   for (const name of names.filter((_, index) => index % of === nth)) {
-    test(name, async (t) => {
+    test(name, async () => {
       worker.ref();
       worker.postMessage(name);
       const [failure] = (await once(worker, 'message')) as [Failure | undefined];
       worker.unref();
-      if (failure?.isSkip) t.skip(failure.message);
-      else if (failure !== undefined) throw Object.assign(new Error(failure.message), failure);
+      if (failure !== undefined) throw Object.assign(new Error(failure.message), failure);
     });
   }
 };
@@ -36,7 +34,7 @@ const runCase = async (cases: Cases, name: string): Promise<Failure | undefined>
     return undefined;
   } catch (error) {
     return error instanceof Error
-      ? { message: error.message, stack: error.stack, isSkip: error instanceof Skipped }
+      ? { message: error.message, stack: error.stack }
       : { message: String(error), stack: '' };
   }
 };

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { writeImageArchive } from '../../scripts/release/image-archive.ts';
-import { failsAsKnown, MESSAGE_GAPS } from '../bad-commits/gaps.ts';
+
 import { NOT_ETCD } from '../bad-commits/members.ts';
 import type { Patch, PolicyPatch } from '../bad-commits/row.ts';
 import {
@@ -47,7 +47,6 @@ import {
   withDiagnostics,
 } from '../e2e/namespace.ts';
 import { applyPolicy } from '../e2e/policy.ts';
-import { KNOWN_GAP } from '../runner/exceptions.ts';
 
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'needs direct access to Pod IPs';
@@ -163,13 +162,11 @@ describe('a bad commit', { concurrency: true, skip }, () => {
         await ns.kube.delete({ resource: allKinds.namespaces, name: ns.namespace });
       });
       for (const [i, bad] of BAD_COMMITS.filter(({ found }) => found !== undefined).entries()) {
-        const isLostEarly = canLosePod(shape) && (i + nth) % 2 === 0;
+        const isLostEarly = canLosePod(shape) && !(bad.hangs && shape.isInMemory) && (i + nth) % 2 === 0;
         test(bad.name, async (t) => {
           const surviving = survive(ns, t, shape, shape.isInMemory ? forMemory(bad) : bad, isLostEarly);
           await withDiagnostics(ns, surviving);
-          const checkMessage = async () => assertNames(await surviving, bad, shape);
-          if (await failsAsKnown(MESSAGE_GAPS, `${bad.name}, with ${describeShape(shape)}`, checkMessage))
-            t.skip(KNOWN_GAP);
+          assertNames(await surviving, bad, shape);
         });
       }
     });

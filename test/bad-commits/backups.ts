@@ -79,7 +79,7 @@ const store = <Path extends string>(path: Path, role: 'first' | 'second') =>
 
 const retention = <Path extends string>(path: Path) =>
   below(path, {
-    keepLast: row('a dropped digit', 1, DELETES, backedUp),
+    keepLast: row('a dropped digit', 1, DELETES, { ...backedUp, warns: true }),
     keepDaily: row('-1 for no limit', -1, refused, backedUp),
     keepWeekly: row('a duration', '4w', refused, backedUp),
     maxAge: row('6m for six months', '6m', DELETES, { ...backedUp, warns: true }),
@@ -95,7 +95,11 @@ export const BACKUPS: Section<'backup'> = {
   'backup.concurrencyPolicy': row("a CronJob's Replace", 'Replace', refused, backedUp),
   'backup.continuous.flushInterval': row('an interval that is not offered', '1m', refused, backedUp),
   'backup.continuous.keepFor': row('6m for six months', '6m', DELETES, { ...backedUp, warns: true }),
-  'backup.second.keepFor': row('6m for six months', '6m', DELETES, { ...backedUp, warns: true }),
+  'backup.second.keepFor': row('6m for six months', '6m', DELETES, {
+    ...backedUp,
+    with: { backup: { continuous: {} } },
+    warns: true,
+  }),
   'backup.proof.every': row('0 for never', 0, refused, backedUp),
   ...retention('backup.retention'),
   ...retention('backup.second.retention'),

@@ -76,6 +76,7 @@ export const PODS: Section<
     ),
     row('2m of CPU instead of 2', { requests: { ...requests, cpu: '2m' }, limits: { cpu: '2m' } }, rolledBack, {
       found: 'start',
+      hangs: true,
     }),
   ],
   nodeSelector: row('a node selector that matches nothing', { pool: 'ectd' }, rolledBack, unschedulable),

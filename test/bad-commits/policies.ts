@@ -10,7 +10,7 @@ const sidecar = (mistake: string, container: object): Row => {
     mistake,
     policy: { target: 'EtcdMember', operations: [{ op: 'add', path: '/spec/template/spec/containers/-', value }] },
     ends: rolledBack,
-    names: 'policy',
+    names: 'EtcdPolicy',
     found: 'start',
     causes: ['OtherContainerFails'],
   };

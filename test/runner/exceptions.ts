@@ -10,15 +10,10 @@ export type Exceptions = {
 };
 
 export const BUSY_MACHINE = 'the machine is too busy for reliable timings';
-export const KNOWN_GAP = 'it fails as test/bad-commits/gaps.ts lists';
 
 export const exceptions: Exceptions = {
   skips: {
-    'test/acceptance/bad-commits.test.ts': KNOWN_GAP,
     'test/acceptance/takeover.test.ts': BUSY_MACHINE,
-    'test/controllers/bad-commits/table.test.ts': KNOWN_GAP,
-    'test/schema/bad-commits.test.ts': KNOWN_GAP,
-    'test/schema/with-policies.ts': KNOWN_GAP,
   },
   // Tests with random kills do not belong here: they look for races, which a retry would hide.
   retries: {

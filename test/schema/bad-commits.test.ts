@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { API_VERSION } from '../../api/names.ts';
 import { CLUSTERS, type ClusterName } from '../bad-commits/clusters.ts';
-import { ADMISSION_GAPS, failsAsKnown } from '../bad-commits/gaps.ts';
+
 import { BAD_COMMITS, type BadCommit, mergePatchBetween, SHAPES, specAfter, specBefore } from '../bad-commits/table.ts';
-import { KNOWN_GAP } from '../runner/exceptions.ts';
+
 import { type ApiServer, startApiServer } from './apiserver.ts';
 import { convertXrd } from './definitions.ts';
 import { applyPolicies } from './policy-waits.ts';
@@ -33,7 +33,7 @@ before(async () => {
     const status = { clusterID: CLUSTER_ID, smallestVolumeSize: '1Gi', authEnabled: 'auth' in spec };
     assert.equal((await server.request('PATCH', `${PATH}/${metadata.name}/status`, { status })).code, 200);
   }
-  await applyPolicies(server, 'runtime/change-policy.yaml');
+  await applyPolicies(server, 'runtime/change-policy.yaml', 'runtime/retention-policy.yaml');
 });
 
 after(() => server[Symbol.asyncDispose]());
@@ -50,7 +50,6 @@ const check = async (bad: BadCommit): Promise<void> => {
 };
 
 for (const bad of BAD_COMMITS.filter(({ value }) => value !== undefined)) {
-  test(`${bad.ends.is === 'refused' ? 'refuses' : bad.warns ? 'warns about' : 'accepts'} ${bad.name}`, async (t) => {
-    if (await failsAsKnown(ADMISSION_GAPS, bad.name, () => check(bad))) t.skip(KNOWN_GAP);
-  });
+  test(`${bad.ends.is === 'refused' ? 'refuses' : bad.warns ? 'warns about' : 'accepts'} ${bad.name}`, () =>
+    check(bad));
 }

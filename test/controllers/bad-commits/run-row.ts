@@ -57,7 +57,11 @@ const watchHarm = (cluster: Cluster): (() => number) => {
 /** Waits until the cluster is as the row says, and checks that it stays so. */
 const reachOutcome = async (cluster: Cluster, { ends, stops, found }: BadCommit): Promise<void> => {
   const by = ends.is === 'refused' ? undefined : ends.by;
-  const isReported = () => by !== undefined && cluster.condition(by)?.status === (by === 'Stalled' ? 'True' : 'False');
+  const isReported = () => {
+    const { status, reason } = (by && cluster.condition(by)) ?? {};
+    // With a snapshot every minute, one is overdue before the cause is known.
+    return status === (by === 'Stalled' ? 'True' : 'False') && reason !== 'BackupOverdue';
+  };
   const isBack = () => cluster.isWhole() && !cluster.memberPods().some(isHarmed);
   // The scheduler gets longer, because an autoscaler may be adding a node.
   const limitMs = ends.is === 'rolled back' && found !== 'placement' ? 300_000 : undefined;
@@ -93,6 +97,7 @@ export const runRow = async (cluster: Cluster, bad: BadCommit, shape: Shape): Pr
   const refusal = commit(cluster, bad);
   assert.equal(refusal !== '', ends.is === 'refused', refusal || 'the API server accepts the commit');
   await cluster.run(10_000);
+  if (bad.hangs && shape.isInMemory) await reachOutcome(cluster, bad);
   const lost = canLosePod(shape) ? losePod(cluster) : undefined;
   if (bad.actsOnNewPods) {
     await cluster.until(

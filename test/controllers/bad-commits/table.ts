@@ -1,5 +1,5 @@
 /** Runs the table of bad commits in the harness. */
-import { failsAsKnown, HARNESS_GAPS } from '../../bad-commits/gaps.ts';
+
 import {
   assertNames,
   BAD_COMMITS,
@@ -9,8 +9,7 @@ import {
   type Shape,
 } from '../../bad-commits/table.ts';
 import type { Cases } from '../../in-worker.ts';
-import { KNOWN_GAP } from '../../runner/exceptions.ts';
-import { Skipped } from '../../skipped.ts';
+
 import { type Cluster, startCluster } from './cluster.ts';
 import { runRow } from './run-row.ts';
 
@@ -42,13 +41,8 @@ const run = async (bad: BadCommit, shape: Shape): Promise<void> => {
 
 const byCluster = BAD_COMMITS.toSorted((a, b) => (a.on ?? '').localeCompare(b.on ?? ''));
 
-const toCase = (bad: BadCommit, shape: Shape) => {
-  const name = `${bad.name}, with ${describeShape(shape)}`;
-  const test = async (): Promise<void> => {
-    if (await failsAsKnown(HARNESS_GAPS, name, () => run(bad, shape))) throw new Skipped(KNOWN_GAP);
-  };
-  return [name, test] as const;
-};
+const toCase = (bad: BadCommit, shape: Shape) =>
+  [`${bad.name}, with ${describeShape(shape)}`, () => run(bad, shape)] as const;
 
 export const cases: Cases = new Map(
   SHAPES.flatMap((shape, nth) =>
