@@ -291,6 +291,7 @@ const ORDER: Readonly<Record<string, Order>> = {
       ),
   },
 
+  'endImageChecks, pause': { free: 'deleting a check takes one step, and stops no member' },
   'pause, waitForFiles': {
     both: () => observed('formed c1', 'want 0', 'slot 0 inc=aaaaa id=a1 | pod aaaaa filling | volume aaaaa id=a1'),
   },

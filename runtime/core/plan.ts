@@ -63,7 +63,7 @@ import { prepareRestore, restoreInPlace } from './restore/in-place.ts';
 import { formFromSnapshot } from './restore/rules.ts';
 import { offerSettings } from './rollout/canary.ts';
 import { downgrade } from './rollout/downgrade.ts';
-import { checkImage } from './rollout/image-check.ts';
+import { checkImage, endImageChecks } from './rollout/image-check.ts';
 import { resizeInPlace } from './rollout/resize.ts';
 import { giveUpSettings } from './rollout/rollback.ts';
 import { remakeOutdatedPods, rollOut, waitForCanary, waitForMembers } from './rollout/rules.ts';
@@ -199,6 +199,8 @@ export const PHASES: readonly Phase[] = [
     continueChange,
   }),
   phase('Pods', isBootstrapped, UPKEEP, {
+    // Frees the quota for the Pods that are created below.
+    endImageChecks,
     // Always returns a step at `replicas: 0`, so no rule below starts a Pod of a paused cluster.
     pause,
     // The rules below would report a loss of quorum, or compare data that is not complete yet.

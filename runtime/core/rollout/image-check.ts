@@ -2,7 +2,7 @@
 import { wait } from '../cluster/hold.ts';
 import type { ObservedImageCheck } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
-import type { Listed } from '../cluster/state.ts';
+import type { Bootstrapped, Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { creationProblem, isLastingCreationProblem, POD_SETUP_TIMEOUT_MS } from '../pods/container-problems.ts';
 import { hasAttemptsLeft } from './blame.ts';
@@ -29,7 +29,7 @@ const imageOf = ({ spec }: Rollout['update']): string | undefined => etcdContain
 const waitsForImage = ({ trial }: Rollout, { inImageCheck, reason }: Failure): boolean =>
   inImageCheck === true || (reason === 'ImagePullFailed' && hasAttemptsLeft(trial));
 
-const needsCheck = (s: Listed, rollout: Rollout): boolean =>
+const needsCheck = (s: Bootstrapped, rollout: Rollout): boolean =>
   imageOf(rollout.update) !== imageOf(rollout.current) &&
   (rollout.state === 'RolledBack' ? waitsForImage(rollout, rollout.failure) : rollout.state === 'Pending') &&
   !s.occupied.some((slot) => runsRevision(slot, rollout.update));
@@ -68,7 +68,7 @@ const pollDelay = ({ observed }: Listed, checks: Checks): number =>
   podsOf(checks).some(({ createdAt }) => observed.now - createdAt < FAST_POLL_WINDOW_MS) ? FAST_POLL_MS : RETRY_MS;
 
 /** A pending change may be meant to repair a member that does not serve, and must not wait for a check then. */
-const mayCheck = (s: Listed): boolean =>
+const mayCheck = (s: Bootstrapped): boolean =>
   s.quorum.status.operation === undefined && s.occupied.every(({ serving }) => serving) && !rolloutRefusal(s);
 
 const checkFirst = (s: Listed, rollout: Rollout, checks: Checks): Step | undefined => {
@@ -80,7 +80,7 @@ const checkFirst = (s: Listed, rollout: Rollout, checks: Checks): Step | undefin
   const lasting = failures.find(({ harm }) => harm.isUncertain !== true);
   if (lasting !== undefined)
     return recordFailure(rollout, { ...buildFailure(s, lasting.member, lasting.harm), inImageCheck: true });
-  if (!mayCheck(s)) return undefined;
+
   const members = s.occupied.map(({ member }) => member.name);
   const unchecked = members.filter((name) => !checks.some(({ member }) => member === name));
   if (unchecked.length > 0) return { do: 'CheckImage', members: unchecked };
@@ -101,9 +101,7 @@ const checkAgain = (s: Listed, rollout: Rollout, failure: Failure, checks: Check
   const pods = podsOf(checks);
   if (pods.length === 0) {
     const isDue = now - Math.max(imageCheckedAt, Date.parse(failure.time)) >= REPEAT_AFTER_MS;
-    return isDue && mayCheck(s)
-      ? { do: 'CheckImage', members: s.occupied.map(({ member }) => member.name) }
-      : undefined;
+    return isDue ? { do: 'CheckImage', members: s.occupied.map(({ member }) => member.name) } : undefined;
   }
   const pending = podsOf(unfinished(checks));
   if (pending.length === 0)
@@ -113,20 +111,30 @@ const checkAgain = (s: Listed, rollout: Rollout, failure: Failure, checks: Check
   return hasFailed ? deleteChecks(pods) : { ...wait('RollingOut', message, pollDelay(s, checks)), holdsBack: [] };
 };
 
+/** The rollout whose image is to be checked now. */
+const rolloutToCheck = (s: Bootstrapped): Rollout | undefined =>
+  s.rollout !== undefined && needsCheck(s, s.rollout) && mayCheck(s) ? s.rollout : undefined;
+
+/** Needs no quorum, because a check may hold the part of a ResourceQuota that a lost member needs. */
+export const endImageChecks: Rule<Bootstrapped> = {
+  isOptional: true,
+  whileSuspended: 'skip',
+  evaluate: (s) => {
+    const obsolete = podsOf(s.observed.imageChecks ?? []).filter(
+      ({ restartHash }) => restartHash !== rolloutToCheck(s)?.update.restartHash,
+    );
+    return obsolete.length === 0 ? undefined : deleteChecks(obsolete);
+  },
+};
+
 export const checkImage: Rule<Listed> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
-    const { rollout } = s;
-    const { imageChecks: checks } = s.observed;
-    if (checks === undefined) return undefined;
-    const isNeeded = rollout !== undefined && needsCheck(s, rollout);
-    const obsolete = podsOf(checks).filter(
-      ({ restartHash }) => !isNeeded || restartHash !== rollout.update.restartHash,
-    );
-    if (obsolete.length > 0) return deleteChecks(obsolete);
-    if (!isNeeded) return undefined;
+    const rollout = rolloutToCheck(s);
+    const { imageChecks } = s.observed;
+    if (imageChecks === undefined || rollout === undefined) return undefined;
     return rollout.state === 'RolledBack'
-      ? checkAgain(s, rollout, rollout.failure, checks)
-      : checkFirst(s, rollout, checks);
+      ? checkAgain(s, rollout, rollout.failure, imageChecks)
+      : checkFirst(s, rollout, imageChecks);
   },
 };

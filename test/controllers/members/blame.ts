@@ -472,6 +472,18 @@ const imageCheck = {
     ]),
   ),
 
+  'ends its checks when the quorum is lost, and repeats them afterwards': withCluster({}, async (harness) => {
+    failChecks(harness, STUCK);
+    harness.edit({ version: '3.6.17' });
+    await harness.until(({ pods }) => pods.filter(isCheck).length === 3, 'the checks exist');
+    harness.kubelet.failPods(() => STUCK);
+    for (const ordinal of [0, 1]) harness.remove(resources.pods, harness.podOf(ordinal).metadata.name);
+    await harness.advance(10_000);
+    assert.deepEqual(harness.pods.filter(isCheck), []);
+    harness.kubelet.failPods(undefined);
+    await untilApplied(harness, isNewVersion);
+  }),
+
   'goes on once the image can be pulled, although the first check had passed': withCluster({}, async (harness) => {
     harness.kubelet.failPods((pod) =>
       isNewVersion(pod) && (!isCheck(pod) || stalled(harness)?.status === 'True') ? UNPULLABLE : undefined,
