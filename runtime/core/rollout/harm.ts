@@ -63,7 +63,7 @@ const restarted: Check = (_, slot, pod, { soak }) => {
 };
 
 /** It gets as long as the kubelet would give it to start. */
-const staysUnready: Check = (s, slot, { name, container, etcd }) => {
+const neverBecomesReady: Check = (s, slot, { name, container, etcd }) => {
   const { now } = s.observed;
   const { periodSeconds = 1, failureThreshold = 600 } = etcdContainer(slot.member.spec)?.startupProbe ?? {};
   const seconds = periodSeconds * failureThreshold;
@@ -74,7 +74,7 @@ const staysUnready: Check = (s, slot, { name, container, etcd }) => {
     : { reason: 'NotAnswering', message: `etcd in Pod ${name} has not responded within ${seconds} seconds` };
 };
 
-const doesNotStayReady: Check = (s, slot, pod, baseline) => {
+const missesSoakDeadline: Check = (s, slot, pod, baseline) => {
   const { soak } = baseline;
   const { now } = s.observed;
   const isOverdue = (since = now): boolean => now - since >= SOAK_DEADLINE_MS;
@@ -98,7 +98,15 @@ const slow: Check = (s, slot, _, { problemsBefore }) => {
   return message === undefined ? undefined : { reason: 'MemberSlow', message, lingers: true };
 };
 
-const CHECKS: readonly Check[] = [evicted, cannotStart, restarted, staysUnready, doesNotStayReady, raisedAlarm, slow];
+const CHECKS: readonly Check[] = [
+  evicted,
+  cannotStart,
+  restarted,
+  neverBecomesReady,
+  missesSoakDeadline,
+  raisedAlarm,
+  slow,
+];
 
 /** Everything that is wrong with the member, unless its node is down or it is leaving anyway. */
 export const findHarms = (s: ClusterState, slot: Slot, baseline: Baseline): readonly Harm[] => {

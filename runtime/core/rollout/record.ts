@@ -16,7 +16,7 @@ import { isCreatedWithUpdate } from './state/metadata-change.ts';
 import { runsRevision } from './state/revision.ts';
 import type { Rollout } from './state/rollout.ts';
 import { failureOf, isHalted, soaksUntil } from './state/rollout.ts';
-import { beginSoak, isWatched } from './state/soak.ts';
+import { isWatched, soakOf } from './state/soak.ts';
 import { metadataRecord } from './state/template-metadata.ts';
 
 type Records = {
@@ -100,32 +100,40 @@ const completedRevision = ({ quorum, occupied, rollout }: ClusterState): Observe
   return hasServed ? update : undefined;
 };
 
+type Progress = 'Running' | 'Paused' | 'Passed';
+
 /** Watches the first of these members that serves with the update or, in a comparison, the failed member. */
-const withSoak = (s: ClusterState, experiment: Experiment, slots: readonly Slot[], hasPassed: boolean): Trial => {
+const withSoak = (
+  s: ClusterState,
+  experiment: Experiment,
+  slots: readonly Slot[],
+  progressOf: (slot: Slot) => Progress,
+): Trial => {
   const { soak: recorded, ...trial } = experiment.trial;
   if (recorded?.passed === true || trial.failure !== undefined) return experiment.trial;
   const failed = slots.filter(({ member }) => member.name === trial.suspicion?.member);
   const slot = trial.suspicion ? findWatched(experiment, 'current', failed) : findWatched(experiment, 'update', slots);
   if (slot === undefined) return trial;
-  const soak = isWatched(recorded, slot) ? recorded : beginSoak(slot, s.observed.now);
-  return { ...trial, soak: hasPassed && !trial.suspicion ? { ...soak, passed: true } : soak };
+  const { since = new Date(s.observed.now).toISOString(), ...watched } = isWatched(recorded, slot)
+    ? recorded
+    : soakOf(slot);
+  const soaks = { Running: { ...watched, since }, Paused: watched, Passed: { ...watched, since, passed: true } };
+  return { ...trial, soak: soaks[progressOf(slot)] };
 };
 
-export const currentTrial = (s: ClusterState, rollout: Rollout): Trial => {
-  const slots = rollout.state === 'Blocked' ? [] : s.occupied;
-  const trial = withSoak(s, rollout, slots, soaksUntil(rollout) === undefined || repairsOutage(s, rollout));
-  const slot = slots.find((candidate) => isWatched(trial.soak, candidate));
-  if (slot === undefined || trial.soak === undefined || trial.soak.passed) return trial;
-  // An outage of the other members must not count against one that responds, so its time starts again afterwards.
-  const { since = new Date(s.observed.now).toISOString(), ...soak } = trial.soak;
-  return { ...trial, soak: couldServe(s, slot) || !slot.pod?.etcd.known ? { ...soak, since } : soak };
-};
+export const currentTrial = (s: ClusterState, rollout: Rollout): Trial =>
+  withSoak(s, rollout, rollout.state === 'Blocked' ? [] : s.occupied, (slot) => {
+    const isOver = soaksUntil(rollout) === undefined || repairsOutage(s, rollout);
+    if (isOver && rollout.trial.suspicion === undefined) return 'Passed';
+    // An outage of the other members must not count against one that responds, so its time starts again afterwards.
+    return couldServe(s, slot) || !slot.pod?.etcd.known ? 'Running' : 'Paused';
+  });
 
 /** This soak goes on without quorum, because a label may be what has cut the member off. */
 const nextMetadataTrial = (s: ClusterState): EtcdQuorumStatus['metadataTrial'] => {
   const { metadataChange: change, observed, quorum } = s;
   if (change === undefined) return observed.members.length === 0 ? quorum?.status.metadataTrial : undefined;
-  const trial = withSoak(s, change, s.occupied, change.state === 'Promoted');
+  const trial = withSoak(s, change, s.occupied, () => (change.state === 'Promoted' ? 'Passed' : 'Running'));
   return equalJson(trial, { restartHash: trial.restartHash, members: [] }) ? undefined : trial;
 };
 

@@ -139,18 +139,23 @@ export const nextToRoll = (s: ClusterState): Slot | undefined => {
 };
 
 /** Whether a pending change may be what ends an outage, such as a higher quota for a full database. */
-export const mayNeedRollout = (s: ClusterState): boolean =>
-  activeAlarms(s).length > 0 || s.occupied.some(needsRolloutToServe);
+export const mayNeedRollout = (s: ClusterState): boolean => activeAlarms(s).length > 0 || readmitsMembers(s);
+
+const makesRoom = (s: ClusterState, { current, update, trial }: Rollout): boolean =>
+  activeAlarms(s).some(({ alarm }) => alarm === 'NOSPACE') &&
+  (quotaOf(update.spec) > quotaOf(current.spec) || trial.problemsBefore?.includes('SpaceExhausted') === true);
+
+const readmitsClients = (_: ClusterState, { current, update }: Rollout): boolean =>
+  current.spec.tls?.client !== undefined && update.spec.tls?.client === undefined;
+
+/** Restored data may need the spec's quota on every member, and has only one copy until the others have joined. */
+const completesRestore = (s: ClusterState): boolean => s.quorum?.status.phase === 'Restoring';
+
+const readmitsMembers = (s: ClusterState): boolean => s.occupied.some(needsRolloutToServe);
 
 /** Whether clients suffer until all members have the update revision, so that it must not wait for a soak. */
-export const repairsOutage = (s: ClusterState, { current, update, trial }: Rollout): boolean => {
-  const isAboutSpace = quotaOf(update.spec) > quotaOf(current.spec) || trial.problemsBefore?.includes('SpaceExhausted');
-  const isFull = activeAlarms(s).some(({ alarm }) => alarm === 'NOSPACE');
-  const readmitsClients = current.spec.tls?.client !== undefined && update.spec.tls?.client === undefined;
-  // Restored data may need the spec's quota on every member, and has only one copy until the others have joined.
-  const isRestored = s.quorum?.status.phase === 'Restoring';
-  return (isFull && isAboutSpace === true) || readmitsClients || isRestored || s.occupied.some(needsRolloutToServe);
-};
+export const repairsOutage = (s: ClusterState, rollout: Rollout): boolean =>
+  [makesRoom, readmitsClients, completesRestore, readmitsMembers].some((repairs) => repairs(s, rollout));
 
 /** Whether every member serves with the settings in the spec, or the cluster is paused. */
 export const isRolloutOver = (s: ClusterState): boolean =>

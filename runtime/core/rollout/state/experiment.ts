@@ -46,7 +46,7 @@ export const findWatched = <S extends RevisionSlot>(
 };
 
 /** When the first member with the update will have served for long enough. Undefined if it has, or if there is none. */
-export const soakingUntil = (
+export const pendingSoakEnd = (
   experiment: Experiment,
   slots: readonly RevisionSlot[],
   observed: Observed,

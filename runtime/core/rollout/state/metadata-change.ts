@@ -6,7 +6,7 @@
 import { servedMetadata } from '../../../../api/served-settings.ts';
 import { fingerprint } from '../../../../api/util/fingerprint.ts';
 import type { Observed, ObservedMember } from '../../cluster/observed.ts';
-import { type Experiment, findWatched, hasSide, soakingUntil, type Trial } from './experiment.ts';
+import { type Experiment, findWatched, hasSide, pendingSoakEnd, type Trial } from './experiment.ts';
 import type { RevisionSlot } from './revision.ts';
 import { forMember, type Metadata, metadataRecord } from './template-metadata.ts';
 
@@ -33,7 +33,7 @@ const findState = (
   const { failure, suspicion, soak } = experiment.trial;
   if (failure !== undefined) return 'RolledBack';
   if (suspicion !== undefined) return 'Comparing';
-  if (soakingUntil(experiment, slots, observed) !== undefined) return 'Soaking';
+  if (pendingSoakEnd(experiment, slots, observed) !== undefined) return 'Soaking';
   return soak?.passed === true || findWatched(experiment, 'update', slots) !== undefined ? 'Promoted' : 'Pending';
 };
 

@@ -11,7 +11,7 @@ import { omitUndefined } from '../../../../api/util/omit-undefined.ts';
 
 import type { Instant } from '../../cluster/fact.ts';
 import type { Observed, ObservedMember } from '../../cluster/observed.ts';
-import { type Experiment, type Revisions, soakingUntil, type Trial } from './experiment.ts';
+import { type Experiment, pendingSoakEnd, type Revisions, type Trial } from './experiment.ts';
 import { lacksNewInput } from './inputs.ts';
 import type { RevisionSlot } from './revision.ts';
 import { runsRevision, usesTlsAlike, withCurrentRevision } from './revision.ts';
@@ -74,7 +74,7 @@ const findState = (
   clusterID: string,
 ): RolloutState => {
   const { current, update, trial } = experiment;
-  const until = soakingUntil(experiment, slots, observed);
+  const until = pendingSoakEnd(experiment, slots, observed);
   const updated = slots.filter((slot) => runsRevision(slot, update));
   const isServed = updated.some(({ serving }) => serving);
   if (mayHaveMigrated(experiment, slots, clusterID)) return { state: 'Irreversible', ...omitUndefined({ until }) };

@@ -24,10 +24,9 @@ export const isWatched = (soak: Soak | undefined, { pod }: RevisionSlot): soak i
 export const watchedSince = (soak: Soak | undefined, slot: RevisionSlot): Instant | undefined =>
   isWatched(soak, slot) && soak.since !== undefined ? Date.parse(soak.since) : undefined;
 
-export const beginSoak = ({ pod }: RevisionSlot, now: Instant): Soak => ({
+export const soakOf = ({ pod }: RevisionSlot): Soak => ({
   podUID: pod?.uid ?? '',
   containerID: pod?.container.id ?? '',
-  since: new Date(now).toISOString(),
 });
 
 /** When a member that has served since then will have done so for long enough. A simulated Pod does not wait. */
