@@ -17,6 +17,9 @@ cert_manager_version=v1.20.2
 : "${CROSSPLANE_CHART:=https://charts.crossplane.io/stable/crossplane-$crossplane_version.tgz}"
 : "${CERT_MANAGER_CHART:=oci://quay.io/jetstack/charts/cert-manager}"
 clusters=etcdclusters.etcd-operator.cozystack.io
+# Set once the operator's chart is being installed.
+helm_pid=
+failing_since=
 
 fail() {
   echo "error: $*" >&2
@@ -46,11 +49,56 @@ require_version() {
   [ "$oldest" = "$3" ] || fail "$1 ${2%%+*} is too old; use $3 or later"
 }
 
+# Prints why the newest Pod with this label cannot pull its image, if so. Older ones may be left from an earlier attempt.
+node_pull_error() {
+  kubectl get pods --all-namespaces --selector="$1" --sort-by=.metadata.creationTimestamp 2>/dev/null \
+    --output="jsonpath={.items[-1:].status.containerStatuses[*].state.waiting['reason','message']}" |
+    sed -n -E '1s/^(ErrImagePull|ImagePullBackOff|InvalidImageName) //p'
+}
+
+# Prints why Crossplane cannot fetch the function's package, if it has said so about the current spec.
+crossplane_pull_error() {
+  kubectl get function.pkg --selector=app.kubernetes.io/part-of=etcd-operator 2>/dev/null \
+    --output="jsonpath={.items[*].metadata.generation} {.items[*].status.conditions[?(@.type=='Installed')]['observedGeneration','reason','message']}" |
+    sed -n '1s/^\([0-9]*\) \1 UnpackingPackage //p'
+}
+
+# Fails once pulls have been failing for a minute, in which the kubelet and Crossplane try several times.
+check_pulls() {
+  cause=$(node_pull_error app.kubernetes.io/name=etcd-operator-runtime)
+  [ -n "$cause" ] || cause=$(node_pull_error app.kubernetes.io/component=function-etcd)
+  problem="the nodes cannot pull an image: $cause. They must be able to reach the registry and trust its certificate"
+  if [ -z "$cause" ]; then
+    cause=$(crossplane_pull_error)
+    problem="Crossplane cannot pull the function: $cause. It pulls from its own Pod, without the nodes' credentials, mirrors or CAs; for a private CA, set registryCaBundleConfig in its chart"
+  fi
+  if [ -z "$cause" ]; then
+    failing_since=
+  elif [ -z "$failing_since" ]; then
+    failing_since=$(date +%s)
+  elif [ $(($(date +%s) - failing_since)) -ge 60 ]; then
+    fail "$problem. If the registry needs a login, run kubectl create secret docker-registry NAME in etcd-operator-system and in Crossplane's namespace, and repeat this command with --set 'imagePullSecrets[0].name=NAME'"
+  fi
+}
+
+# Runs Helm and watches the pulls meanwhile, because Helm would wait five minutes and then not name the cause.
+helm_watching_pulls() {
+  # A background job would otherwise lose stdin, which --values=- reads.
+  { helm "$@" <&3 >/dev/null & } 3<&0
+  helm_pid=$!
+  # On SIGTERM, Helm marks the release as failed. A pending one would block the next attempt.
+  trap 'kill "$helm_pid" 2>/dev/null && wait "$helm_pid"; exit 1' EXIT INT TERM
+  while sleep 2 && kill -0 "$helm_pid" 2>/dev/null; do check_pulls; done
+  trap - EXIT INT TERM
+  wait "$helm_pid"
+}
+
 # Repeats a command for up to five minutes, and shows its output only if the last attempt fails.
 retry() {
   deadline=$(($(date +%s) + 300))
   until output=$("$@" 2>&1); do
     [ "$(date +%s)" -lt "$deadline" ] || fail "$output"
+    [ -z "$helm_pid" ] || check_pulls
     sleep 2
   done
 }
@@ -143,7 +191,10 @@ if [ -n "$crossplane" ]; then
   echo "Crossplane is already installed, and is left as it is."
 else
   echo "Installing Crossplane $crossplane_version."
-  helm install crossplane "$CROSSPLANE_CHART" --namespace=crossplane-system --create-namespace --wait >/dev/null
+  # The chart requests 256Mi for each Pod. With ten clusters Crossplane uses 120 MiB, and its RBAC manager about 17.
+  helm install crossplane "$CROSSPLANE_CHART" --namespace=crossplane-system --create-namespace --wait \
+    --set=resourcesCrossplane.requests.memory=128Mi \
+    --set=resourcesRBACManager.requests.memory=32Mi,resourcesRBACManager.requests.cpu=10m >/dev/null
 fi
 
 if [ "$CERT_MANAGER_CHART" = none ]; then
@@ -165,8 +216,8 @@ case $helm_version in
   *) set -- --server-side=true --force-conflicts "$@" ;;
 esac
 echo "Installing the etcd operator $version."
-helm upgrade --install etcd-operator "$OPERATOR_CHART" --version="$version" --namespace=etcd-operator-system \
-  --create-namespace --take-ownership --reset-then-reuse-values --wait "$@" >/dev/null
+helm_watching_pulls upgrade --install etcd-operator "$OPERATOR_CHART" --version="$version" \
+  --namespace=etcd-operator-system --create-namespace --take-ownership --reset-then-reuse-values --wait "$@"
 
 retry is_established "xrd/$clusters"
 retry is_established xrd/etcdcertificatesets.etcd-operator.cozystack.io

@@ -29,11 +29,16 @@ const install = async (answers: string, args: readonly string[] = [], helmVersio
   const script = (name: string, body: string) =>
     writeFile(join(bin.path, name), `#!/bin/sh\n${body}\n`, { mode: 0o755 });
   await script('kubectl', `case "$*" in ${answers} ${emptyCluster} esac`);
-  await script('helm', `if [ "$1" = version ]; then echo ${helmVersion}; else echo "$*" >>${log}; fi`);
+  await script('helm', `[ "$1" = version ] && echo ${helmVersion} && exit; echo "$*" >>${log}; eval "$HELM_THEN"`);
+  // Virtual time: each sleep takes ten seconds.
+  await writeFile(join(bin.path, 'time'), '0');
+  await script('date', 'cat "$DIRECTORY/time"');
+  await script('sleep', 'now=$(date); echo $((now + 10)) >"$DIRECTORY/time"');
   await writeFile(log, '');
-  const env = { PATH: `${bin.path}:/usr/bin:/bin`, ...more };
+  const env = { PATH: `${bin.path}:/usr/bin:/bin`, DIRECTORY: bin.path, ...more };
   const { status, stderr } = spawnSync('sh', [join(import.meta.dirname, 'install.sh'), ...args], {
     env,
+    input: 'values from stdin\n',
     encoding: 'utf8',
   });
   return { status, stderr, helm: (await readFile(log, 'utf8')).split('\n').slice(0, -1) };
@@ -43,6 +48,7 @@ test('an empty cluster gets the tested versions of Crossplane and cert-manager, 
   const { status, helm } = await install('', ['--set', 'baseline=Enforce']);
   assert.deepEqual([status, helm.length], [0, 3]);
   assert.ok(helm[0]?.includes(`/crossplane-${versions.crossplane}.tgz `));
+  assert.match(helm[0] ?? '', /resourcesCrossplane.requests.memory=128Mi .*resourcesRBACManager.requests.memory=32Mi/);
   assert.ok(helm[1]?.includes(`/cert-manager --version=v${versions.certManager} `));
   assert.ok(helm[2]?.includes(`oci://${imagePrefix}/etcd-operator --version=${release.slice(1)} `));
   assert.match(helm[2] ?? '', /--wait --set baseline=Enforce$/);
@@ -90,6 +96,41 @@ test('a failed check is one line, and nothing is installed', async () => {
     const { status, stderr, helm } = await install(answers, args, helmVersion);
     assert.deepEqual([status, helm], [1, []], String(message));
     assert.match(stderr, /^error: .*\n$/);
+    assert.match(stderr, message);
+  }
+});
+
+test("Helm gets the script's stdin, and its failure is the script's", async () => {
+  const HELM_THEN = '[ "$1" = install ] || { cat >&2; exit 3; }';
+  const { status, stderr } = await install('', ['--values=-'], undefined, { HELM_THEN });
+  assert.deepEqual([status, stderr], [3, 'values from stdin\n']);
+});
+
+const runtimePods = '"get pods"*name=etcd-operator-runtime*)';
+const unhealthyFunction = '"wait function"*) echo timed out; exit 1 ;;';
+const unpacking = (generations: string): string =>
+  `"get function"*) echo '${generations} UnpackingPackage cannot unpack package: UNAUTHORIZED' ;;`;
+
+test('a pull that keeps failing stops Helm, and the last line names the cause and the remedy', async () => {
+  const HELM_THEN = `[ "$1" = install ] || { trap 'echo stopped >>"$DIRECTORY/log"; exit 1' TERM
+    touch "$DIRECTORY/waiting"; for i in $(seq 600); do /bin/sleep 0.1; done; }`;
+  const answers = `${runtimePods} [ -e "$DIRECTORY/waiting" ] && echo 'ErrImagePull 401 Unauthorized' ;;`;
+  const { status, stderr, helm } = await install(answers, [], undefined, { HELM_THEN });
+  assert.deepEqual([status, helm.at(-1)], [1, 'stopped']);
+  assert.match(stderr, /^error: the nodes cannot pull an image: 401 Unauthorized\. .*imagePullSecrets.*\n$/);
+});
+
+test('a function that does not become healthy is explained by the pull that fails, if there is one', async () => {
+  for (const [answers, message] of [
+    [unpacking('2 2'), /^error: Crossplane cannot pull the function: .*UNAUTHORIZED\. .*its own Pod.*imagePullSecrets/],
+    ['"get pods"*function-etcd*) echo ImagePullBackOff x509 ;;', /^error: the nodes cannot pull an image: x509/],
+    [unpacking('2 1'), /^error: timed out/],
+    [`${runtimePods} echo 'CrashLoopBackOff back-off' ;;`, /^error: timed out/],
+    // It recovers every 50 seconds.
+    [`${runtimePods} [ $(($(date) % 50)) = 0 ] || echo 'ErrImagePull 503' ;;`, /^error: timed out/],
+  ] as const) {
+    const { status, stderr } = await install(`${answers} ${unhealthyFunction}`);
+    assert.equal(status, 1);
     assert.match(stderr, message);
   }
 });
