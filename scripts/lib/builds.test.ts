@@ -1,7 +1,20 @@
 import assert from 'node:assert/strict';
+import { mkdtempDisposable, readdir, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { neededBuilds } from '../../test/cluster/lifecycle.ts';
-import { buildDirectory, builds, builtName, ensureEtcd, etcdBuild } from './builds.ts';
+import { withEnv } from '../../test/with-env.ts';
+import {
+  buildDirectory,
+  builds,
+  builtName,
+  ensureEtcd,
+  etcdBuild,
+  firstCached,
+  type GoBuild,
+  preferReadyMade,
+} from './builds.ts';
 import { publishedReplacements, stagingModules } from './modules.ts';
 
 test("stagingModules finds each staging module of Kubernetes' go.mod once, in blocks and in single lines", () => {
@@ -63,4 +76,29 @@ test('add-ons are built only when requested', () => {
   const names = neededBuilds([]).map((build) => build.name);
   assert.ok(!names.includes('cert-manager') && !names.includes('versitygw') && !names.includes('argocd'));
   assert.ok(neededBuilds(['cert-manager', 's3', 'argocd']).length === names.length + 3);
+});
+
+test('of several versions, a cached one is preferred, then one that need not be compiled, then the first', async () => {
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'ready-made-'));
+  const micromamba = `#!/bin/sh
+    while [ "$1" != --prefix ]; do shift; done
+    [ "$3" != tool==4 ] && [ "$3" != tool==3 ] && /bin/mkdir -p "$2/bin" && echo > "$2/bin/tool"`;
+  await writeFile(join(scratch.path, 'micromamba'), micromamba, { mode: 0o755 });
+  const tool = (version: number): GoBuild => ({
+    name: 'tool',
+    version: String(version),
+    graph: { name: 'tool', modules: [] },
+    programs: { tool: 'example.org/tool' },
+    conda: ['tool'],
+  });
+  const choose = async (first: number, ...others: number[]): Promise<string> =>
+    (await preferReadyMade([tool(first), ...others.map(tool)], () => {})).version;
+  await withEnv({ PATH: scratch.path, ETCD_OPERATOR_CACHE: scratch.path, ETCD_OPERATOR_DOWNLOADS: '' }, async () => {
+    assert.equal(await choose(4, 3), '4');
+    assert.equal(firstCached([tool(4), tool(1)]).version, '4');
+    assert.equal(await choose(4, 1, 2), '1');
+    assert.equal(await choose(4, 2, 1), '1');
+    assert.equal(firstCached([tool(4), tool(1)]).version, '1');
+  });
+  assert.deepEqual(await readdir(join(scratch.path, 'etcd-operator')), ['tool-1']);
 });

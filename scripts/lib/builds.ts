@@ -10,7 +10,7 @@ import { download, type Published } from './downloads.ts';
 import { withLock } from './lock.ts';
 import { digest, ensureModule, graphDirectory, type ModuleGraph, minimumGo } from './modules.ts';
 import { type Progress, secondsSince, toStderr } from './progress.ts';
-import { versions } from './versions.ts';
+import { helmVersions, kubernetesVersions, versions } from './versions.ts';
 
 /** One cache directory: the binaries of one version of a project, and assets copied from its module. */
 export type GoBuild = {
@@ -27,6 +27,9 @@ export type GoBuild = {
   /** The conda-forge packages with the same binaries and version, tried if the download fails. */
   readonly conda?: readonly string[];
 };
+
+/** Interchangeable builds, in the order of preference. */
+type Candidates = readonly [GoBuild, ...GoBuild[]];
 
 /**
  * Crossplane, cert-manager and the other tools import half of Kubernetes' packages, so a shared graph lets Go compile
@@ -181,6 +184,13 @@ export const builds = {
   },
 } as const satisfies Record<string, GoBuild>;
 
+/** Every supported version that the tests run, in the order of preference: the default first. */
+export const anyKubernetes: Candidates = [
+  builds.kubernetes,
+  ...kubernetesVersions.slice(0, -1).reverse().map(kubernetesBuild),
+];
+export const anyHelm: Candidates = [builds.helm, helmBuild(helmVersions.oldest), helmBuild(helmVersions.newest)];
+
 /** The control plane, the node components and kubectl of one version. */
 export function kubernetesBuild(version: string): GoBuild {
   return {
@@ -312,6 +322,24 @@ export async function ensureBuilds(wanted: readonly GoBuild[], progress: Progres
 }
 
 /**
+ * For a caller that accepts several versions: returns the first candidate that is cached, or else installs the first
+ * that is available without compiling. If there is none, it returns the first candidate without building it.
+ */
+export async function preferReadyMade(candidates: Candidates, progress: Progress = toStderr): Promise<GoBuild> {
+  await mkdir(cacheDirectory(), { recursive: true });
+  return withLock(join(cacheDirectory(), 'build.lock'), progress, async () => {
+    for (const build of candidates) if (await isBuilt(build)) return build;
+    for (const build of candidates) if (await buildNow(build, progress, { mayCompile: false })) return build;
+    return candidates[0];
+  });
+}
+
+/** Returns the first candidate that has a cache directory, or else the first one. */
+export function firstCached(candidates: Candidates): GoBuild {
+  return candidates.find((build) => existsSync(buildDirectory(build))) ?? candidates[0];
+}
+
+/**
  * Builds this version of etcd if it is missing, with `etcdctl` and `etcdutl` in the same directory.
  * @param version such as `3.6.16`
  * @returns the path of the server binary
@@ -323,7 +351,8 @@ export async function ensureEtcd(version: string, progress: Progress = toStderr)
   return binaryPath(build, 'etcd');
 }
 
-async function absent(wanted: readonly GoBuild[]): Promise<GoBuild[]> {
+/** Returns the builds that are not in the cache. */
+export async function absent(wanted: readonly GoBuild[]): Promise<GoBuild[]> {
   const built = await Promise.all(wanted.map(isBuilt));
   return wanted.filter((_, index) => built[index] !== true);
 }
@@ -347,10 +376,11 @@ async function requireGo(build: GoBuild): Promise<void> {
   );
 }
 
-async function buildNow(build: GoBuild, progress: Progress): Promise<void> {
+/** @returns false if the build would have to be compiled and may not be */
+async function buildNow(build: GoBuild, progress: Progress, { mayCompile } = { mayCompile: true }): Promise<boolean> {
   const started = performance.now();
   const title = `${build.name} ${build.version}`;
-  progress(`building ${title}`);
+  progress(mayCompile ? `building ${title}` : `looking for a ready-made ${title}`);
   const detail: Progress = (line) => progress(`  ${build.name}: ${line}`);
   const directory = buildDirectory(build);
   // Build in a scratch directory and rename it, so that an interrupted build is never used.
@@ -362,6 +392,10 @@ async function buildNow(build: GoBuild, progress: Progress): Promise<void> {
     const isInstalled =
       (await download(build.published ?? [], scratch, detail)) ||
       (await installFromConda(packages, Object.keys(build.programs), scratch, detail));
+    if (!isInstalled && !mayCompile) {
+      await rm(scratch, { recursive: true });
+      return false;
+    }
     if (!isInstalled) await compileInto(scratch, build, detail);
     await copyAssets(scratch, build);
   } catch (error) {
@@ -372,6 +406,7 @@ async function buildNow(build: GoBuild, progress: Progress): Promise<void> {
   await rm(directory, { recursive: true, force: true });
   await rename(scratch, directory);
   progress(`built ${title} in ${secondsSince(started)}`);
+  return true;
 }
 
 async function compileInto(directory: string, build: GoBuild, progress: Progress): Promise<void> {

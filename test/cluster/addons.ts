@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Deployment } from 'kubernetes-types/apps/v1.js';
 import type { Node } from 'kubernetes-types/core/v1.js';
 import { urlHost } from '../../api/hosts.ts';
-import { binaryPath, buildDirectory, builds } from '../../scripts/lib/builds.ts';
+import { buildDirectory, builds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { installArgocd } from './argocd.ts';
 import { getFromApiServer } from './control-plane.ts';
@@ -23,6 +23,7 @@ import {
 } from './layout.ts';
 import { adminKubectl, apply, parseManifests, readManifests, TIMEOUT_FLAG } from './manifests.ts';
 import { COMPONENT_TIMEOUT_MS, findDaemon, startDaemon } from './processes.ts';
+import { helmPath } from './tools.ts';
 
 /** Add-ons that the cluster installs only on request. */
 export const optionalAddons = ['cert-manager', 's3', 'argocd'] as const;
@@ -101,7 +102,7 @@ export async function installCrossplane(): Promise<void> {
   const image = `image.repository=${crossplaneImage.repository},image.tag=${crossplaneImage.tag}`;
   await run(
     [
-      ...[binaryPath(builds.helm, 'helm'), 'upgrade', '--install', 'crossplane'],
+      ...[helmPath(), 'upgrade', '--install', 'crossplane'],
       join(buildDirectory(builds.crossplane), 'chart'),
       ...['--namespace', 'crossplane-system', '--create-namespace'],
       ...['--set', `${image},image.pullPolicy=IfNotPresent`],

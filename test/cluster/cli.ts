@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { resolve } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import { binaryPath, builds } from '../../scripts/lib/builds.ts';
 import { secondsSince } from '../../scripts/lib/progress.ts';
 import { resolveKubernetes, versions } from '../../scripts/lib/versions.ts';
 import { isOptionalAddon, type OptionalAddon, optionalAddons } from './addons.ts';
@@ -12,6 +11,7 @@ import { adminKubeconfig, isNodeName, type NodeName, nodeNames, registryAddress 
 import { down, requireCapableMachine, status, up } from './lifecycle.ts';
 import { restrict, unrestrict } from './restricted/profile.ts';
 import { restrictedNamespace } from './restricted/settings.ts';
+import { kubectlPath } from './tools.ts';
 
 const program = new Command('cluster').description(
   'A real three-node Kubernetes with Crossplane on this machine, for tests.',
@@ -126,7 +126,7 @@ program
   .allowUnknownOption()
   .helpOption(false)
   .action((args: string[]) => {
-    const child = spawn(binaryPath(builds.kubernetes, 'kubectl'), args, {
+    const child = spawn(kubectlPath(), args, {
       stdio: 'inherit',
       env: clusterEnvironment(adminKubeconfig),
     });

@@ -8,6 +8,7 @@ import { type Faults, localFaults } from './faults.ts';
 import { adminKubeconfig, nodeNames, registryAddress } from './layout.ts';
 import { status, type UpOptions, up } from './lifecycle.ts';
 import { importImages } from './node.ts';
+import { cachedTools, helmPath, kubectlPath } from './tools.ts';
 
 export { CommandFailed, type CommandOptions } from '../../scripts/lib/command.ts';
 export type { OptionalAddon } from './addons.ts';
@@ -75,7 +76,8 @@ export function namedKubeconfig(env: NodeJS.ProcessEnv): string | undefined {
  * Returns the directories of the cluster's tools, which go first in `PATH` because the system's kubectl may be older.
  */
 export function toolDirectories(): string[] {
-  return [builds.kubernetes, builds.crossplaneCli, builds.helm, etcdBuild(versions.etcd)].map(buildDirectory);
+  const { kubernetes, helm } = cachedTools();
+  return [kubernetes, builds.crossplaneCli, helm, etcdBuild(versions.etcd)].map(buildDirectory);
 }
 
 export function clusterEnvironment(kubeconfigPath: string): NodeJS.ProcessEnv {
@@ -103,8 +105,8 @@ export async function localCluster(): Promise<Cluster> {
     s3: now?.addons.includes('s3') === true ? s3 : undefined,
     faults: localFaults,
     ...tools(env, {
-      kubectl: binaryPath(builds.kubernetes, 'kubectl'),
-      helm: binaryPath(builds.helm, 'helm'),
+      kubectl: kubectlPath(),
+      helm: helmPath(),
       crossplane: binaryPath(builds.crossplaneCli, 'crossplane'),
     }),
     async loadImage(...archives) {

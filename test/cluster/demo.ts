@@ -9,11 +9,15 @@ import { createInterface } from 'node:readline';
 import { Command } from 'commander';
 import { parseAllDocuments } from 'yaml';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { absent } from '../../scripts/lib/builds.ts';
+import { cacheDirectory } from '../../scripts/lib/cache.ts';
 import { type Progress, secondsSince } from '../../scripts/lib/progress.ts';
 import { versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { type Cluster, connect, namedKubeconfig } from './cluster.ts';
 import { installOperator } from './install.ts';
+import { neededBuilds, requireCapableMachine } from './lifecycle.ts';
+import { cachedTools } from './tools.ts';
 
 const namespace = 'etcd-demo';
 const example = join(root, 'examples/minimal.yaml');
@@ -196,16 +200,35 @@ async function applyAndWait(cluster: Cluster, file: string): Promise<Example> {
   return etcdCluster;
 }
 
+async function announce(kubeconfig: string | undefined): Promise<void> {
+  if (kubeconfig !== undefined) {
+    print(`The demo builds the operator, installs it in the cluster of ${kubeconfig},`);
+    print(`and creates an etcd cluster in the namespace ${namespace}. That takes a few minutes.`);
+    return;
+  }
+  requireCapableMachine();
+  print('The demo installs missing Debian packages, starts a three-node Kubernetes with Crossplane on this machine,');
+  print('builds and installs the operator, and creates an etcd cluster. That takes about 3 minutes on two CPUs.');
+  const tools = cachedTools();
+  const missing = await absent(neededBuilds([], [], tools.kubernetes.version, tools));
+  if (missing.length === 0) return;
+  print(`\nFirst it puts ${missing.map(({ name }) => name).join(', ')} into ${cacheDirectory()}.`);
+  print('Downloading them takes a few minutes. Without the download hosts they are compiled, in up to 20 minutes,');
+  print('or about half of that if micromamba is on the PATH and can get Kubernetes from conda-forge.');
+}
+
 async function demo(): Promise<void> {
   const started = performance.now();
   if (options.registry !== undefined) process.env.ETCD_OPERATOR_REGISTRY = options.registry;
 
   const kubeconfig = namedKubeconfig(process.env);
+  await announce(kubeconfig);
   const cluster = await phase(
     kubeconfig === undefined ? 'a three-node Kubernetes with Crossplane' : `the cluster of ${kubeconfig}`,
     () =>
       connect({
         progress: detail,
+        acceptsAnyVersion: true,
         // One example of `--all` has an older etcd.
         ...omitUndefined({ etcdVersions: options.all === true ? undefined : [versions.etcd] }),
       }),

@@ -39,6 +39,7 @@ import { createPki } from './pki.ts';
 import { findDaemon, identify, type ProcessIdentity, stopDaemon, stopProcesses } from './processes.ts';
 import { type ClusterRecord, readRecord, writeRecord } from './record.ts';
 import { isRestricted, restrictedDaemons, unrestrict } from './restricted/profile.ts';
+import { type ClusterVersion, pinnedTools, readyMadeTools, selectVersion, type Tools } from './tools.ts';
 
 const lockFile = `${stateDirectory}.lock`;
 
@@ -76,6 +77,8 @@ export type UpOptions = {
   readonly etcdVersions?: readonly string[];
   /** The full Kubernetes version. Defaults to `ETCD_OPERATOR_KUBERNETES`, and without it to that of the existing cluster. */
   readonly kubernetes?: string | undefined;
+  /** Accepts any supported version of Kubernetes and Helm that need not be compiled. */
+  readonly acceptsAnyVersion?: true;
   readonly progress?: Progress;
 };
 
@@ -84,15 +87,16 @@ export function neededBuilds(
   addons: readonly OptionalAddon[],
   etcdVersions: readonly string[] = memberEtcdVersions,
   kubernetes: string = versions.kubernetes,
+  tools: Tools = pinnedTools,
 ): GoBuild[] {
   return [
     builds.pause,
-    // Tests use the kubectl of the default version with every cluster.
-    ...[...new Set([versions.kubernetes, kubernetes])].map(kubernetesBuild),
+    // The same kubectl is used with every cluster.
+    ...[...new Set([tools.kubernetes.version, kubernetes])].map(kubernetesBuild),
     // The API server needs one, too.
     ...[...new Set([versions.etcd, ...etcdVersions])].map(etcdBuild),
     builds.crossplane,
-    builds.helm,
+    tools.helm,
     builds.coredns,
     builds.crossplaneCli,
     ...(addons.includes('cert-manager') ? [builds.certManager] : []),
@@ -108,13 +112,15 @@ export function neededBuilds(
  */
 export async function up(options: UpOptions = {}): Promise<void> {
   const progress = options.progress ?? toStderr;
-  const { addons = [], etcdVersions = memberEtcdVersions } = options;
+  const { addons = [], etcdVersions = memberEtcdVersions, acceptsAnyVersion = false } = options;
   requireCapableMachine();
   const started = performance.now();
-  const kubernetes =
-    options.kubernetes ?? requestedKubernetes() ?? (await readRecord())?.kubernetes ?? versions.kubernetes;
+  const requested = options.kubernetes ?? requestedKubernetes();
   await ensurePackages(addons, progress);
-  await ensureBuilds(neededBuilds(addons, etcdVersions, kubernetes), progress);
+  const tools = acceptsAnyVersion ? await readyMadeTools(progress) : pinnedTools;
+  const version = selectVersion(requested, await readRecord(), tools, acceptsAnyVersion);
+  const { kubernetes } = version;
+  await ensureBuilds(neededBuilds(addons, etcdVersions, kubernetes, tools), progress);
   const system = await ensureImages(systemImages, progress);
   const members = await ensureImages(etcdVersions.map(etcdImage), progress);
   const extra = await ensureImages(addonImages(addons), progress);
@@ -123,10 +129,11 @@ export async function up(options: UpOptions = {}): Promise<void> {
     // An interrupted start can leave any component incomplete, so the cluster is recreated.
     const complete = record?.applied.includes('base') === true && (record.isIPv6 === true) === isIPv6;
     if (complete && record.kubernetes === kubernetes && (await findDaemon(daemon('etcd'))) !== undefined) {
-      await repair(record, { system, members, extra, addons, etcdVersions, progress });
+      if (record.isSubstitute !== version.isSubstitute) await writeRecord({ ...record, ...version });
+      await repair({ ...record, ...version }, { system, members, extra, addons, etcdVersions, progress });
     } else {
       await clear(progress);
-      await startFresh(kubernetes, { system, members, extra, addons, etcdVersions, progress });
+      await startFresh(version, { system, members, extra, addons, etcdVersions, progress });
     }
   });
   progress(
@@ -148,13 +155,13 @@ function addonImages(addons: readonly OptionalAddon[]) {
   return [...(addons.includes('cert-manager') ? [certManager] : []), ...(addons.includes('s3') ? [s3Server] : [])];
 }
 
-async function startFresh(kubernetes: string, parts: Parts): Promise<void> {
+async function startFresh(version: ClusterVersion, parts: Parts): Promise<void> {
   const { progress } = parts;
   const step = stopwatch(progress);
   await mkdir(stateDirectory, { recursive: true, mode: 0o755 });
   for (const module of ['br_netfilter', 'overlay']) await succeeds(['modprobe', module]);
   const [before] = await Promise.all([createBridge(), createPki()]);
-  await writeRecord({ before, applied: [], etcdVersions: [], kubernetes, isIPv6 });
+  await writeRecord({ before, applied: [], etcdVersions: [], ...version, isIPv6 });
   step('certificates and network');
 
   const controlPlane = startControlPlane().then(() => step('control plane'));
@@ -170,7 +177,7 @@ async function startFresh(kubernetes: string, parts: Parts): Promise<void> {
   ).then(() => step('nodes and their images'));
   const base = controlPlane.then(() => applyBase()).then(() => step('DNS, volumes, registry and Crossplane applied'));
   await allSettledOrFirstError([controlPlane, nodes, base]);
-  await settle(parts, { before, applied: [], etcdVersions: parts.etcdVersions, kubernetes, isIPv6 });
+  await settle(parts, { before, applied: [], etcdVersions: parts.etcdVersions, ...version, isIPv6 });
 }
 
 async function repair(record: ClusterRecord, parts: Parts): Promise<void> {

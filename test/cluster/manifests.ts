@@ -3,10 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
-import { binaryPath, builds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { adminKubeconfig } from './layout.ts';
 import { COMPONENT_TIMEOUT_MS } from './processes.ts';
+import { kubectlPath } from './tools.ts';
 
 /** The kubectl flag that applies the cluster's standard timeout. */
 export const TIMEOUT_FLAG = `--timeout=${COMPONENT_TIMEOUT_MS / 1000}s`;
@@ -15,7 +15,7 @@ const root = join(import.meta.dirname, '../..');
 
 /** Runs kubectl in the repository root, so that the paths in the documentation resolve. */
 export function adminKubectl(args: readonly string[], input?: string): Promise<string> {
-  return run([binaryPath(builds.kubernetes, 'kubectl'), `--kubeconfig=${adminKubeconfig}`, ...args], {
+  return run([kubectlPath(), `--kubeconfig=${adminKubeconfig}`, ...args], {
     ...omitUndefined({ input }),
     cwd: root,
     timeoutMs: COMPONENT_TIMEOUT_MS + 10_000,

@@ -14,6 +14,8 @@ export type ClusterRecord = {
   readonly etcdVersions: readonly string[];
   /** The version of the control plane and the nodes. */
   readonly kubernetes: string;
+  /** The demo chose that version because the pinned one would have had to be compiled. */
+  readonly isSubstitute: boolean;
   readonly isIPv6?: boolean;
 };
 
@@ -23,7 +25,8 @@ export async function readRecord(): Promise<ClusterRecord | undefined> {
   try {
     const record = JSON.parse(await readFile(recordFile, 'utf8')) as ClusterRecord;
     // A cluster started from an earlier commit lacks these fields.
-    return { ...record, etcdVersions: record.etcdVersions ?? [], kubernetes: record.kubernetes ?? versions.kubernetes };
+    const { etcdVersions = [], kubernetes = versions.kubernetes, isSubstitute = false } = record;
+    return { ...record, etcdVersions, kubernetes, isSubstitute };
   } catch {
     return undefined;
   }
