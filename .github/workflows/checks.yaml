@@ -20,13 +20,14 @@ jobs:
       PARTS: ${{ matrix.parts }}
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
-      - uses: ./.github/actions/cache
+      - uses: ./.github/actions/setup
         with:
-          name: ${{ matrix.parts }}
+          save-cache: ${{ matrix.parts == 'contract' }}
       # The local cluster needs root.
       - run: xargs sudo --preserve-env=ETCD_OPERATOR_CACHE env "PATH=$PATH" .ci/run <<< "$PARTS"
       # The cache is saved without root.
-      - run: sudo mkdir -p "$ETCD_OPERATOR_CACHE" && sudo chown -R "$USER" "$ETCD_OPERATOR_CACHE"
+      - if: matrix.parts == 'contract'
+        run: sudo chown -R "$USER" "$ETCD_OPERATOR_CACHE"
   verify:
     if: startsWith(github.ref, 'refs/tags/')
     uses: ./.github/workflows/verify.yaml
@@ -46,14 +47,20 @@ jobs:
       IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
-      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
+      - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
         with:
           pattern: verify-*
           merge-multiple: true
           path: build/verify
-      - run: sudo apt-get update && sudo apt-get install -y skopeo
+      # Compiles Crossplane's CLI if its download fails. A release takes nothing from the cache.
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+        with:
+          go-version: '1.26'
+          cache: false
       - uses: sigstore/cosign-installer@faadad0cce49287aee09b3a48701e75088a2c6ad # v4.0.0
-      # Both skopeo and cosign read Docker's credentials.
+        with:
+          cosign-release: v3.0.4
+      # The runner has skopeo and kubectl. Both skopeo and cosign read Docker's credentials.
       - run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
       - run: npm run release -- --tag "$GITHUB_REF_NAME" --prefix "${PREFIX,,}" --push --sign
       - run: gh release create "$GITHUB_REF_NAME" --prerelease="$IS_PRERELEASE" --notes-file dist/RELEASE_NOTES.md dist/*

@@ -33,14 +33,10 @@ jobs:
         with:
           # The upgrade tests build earlier releases.
           fetch-depth: 0
-      # One cache for each suite would exceed the repository's quota, so all start from that of the e2e tests.
-      - uses: ./.github/actions/cache
-        with:
-          name: e2e
+      - uses: ./.github/actions/setup
       - run: sudo --preserve-env=ETCD_OPERATOR_CACHE env "PATH=$PATH" npm run verify -- "$SUITE"
-      - run: sudo mkdir -p "$ETCD_OPERATOR_CACHE" && sudo chown -R "$USER" "$ETCD_OPERATOR_CACHE"
       - if: ${{ !cancelled() }}
-        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with:
           name: verify-${{ matrix.suite }}
           path: build/verify
@@ -50,6 +46,7 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+      - uses: ./.github/actions/setup
       - run: node scripts/ready.cjs
       # The runner's image has Docker, kind, kubectl and Helm.
       - run: node_modules/.bin/node test/verify/quickstart.ts > "$RUNNER_TEMP/quickstart.sh"

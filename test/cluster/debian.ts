@@ -1,7 +1,7 @@
 import { access, constants, mkdir, mkdtempDisposable, readdir, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { run } from '../../scripts/lib/command.ts';
+import { run, succeeds } from '../../scripts/lib/command.ts';
 import { type Progress, secondsSince, toStderr } from '../../scripts/lib/progress.ts';
 import type { OptionalAddon } from './addons.ts';
 
@@ -27,6 +27,9 @@ const needed: readonly Need[] = [
   { provides: 'git', package: 'git', addon: 'argocd' },
   { provides: 'redis-server', package: 'redis-server', addon: 'argocd' },
 ];
+
+/** Packages that start a service of their name. The tests start their own, and the registry's would take its port. */
+const SERVERS = new Set(['containerd', 'docker-registry', 'postgresql', 'prometheus', 'redis-server']);
 
 /** Installs the Debian packages that are missing for a cluster with these add-ons. */
 export function ensurePackages(addons: readonly OptionalAddon[], progress: Progress): Promise<void> {
@@ -88,8 +91,6 @@ async function install(needs: readonly Need[], progress: Progress): Promise<void
   const started = performance.now();
   progress(`installing Debian packages: ${absent.join(', ')}`);
   const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
-  // No policy-rc.d is needed. Without systemd the packages start no daemons, and a system containerd does not conflict
-  // with the cluster's, which has its own directories and socket.
   const command = ['apt-get', 'install', '-y', '--no-install-recommends', ...absent];
   try {
     await run(command, { env, timeoutMs: 600_000 });
@@ -98,6 +99,8 @@ async function install(needs: readonly Need[], progress: Progress): Promise<void
     await run(['apt-get', 'update'], { env, timeoutMs: 300_000 });
     await run(command, { env, timeoutMs: 600_000 });
   }
+  // Without systemd this fails, and the packages have started nothing.
+  for (const name of absent) if (SERVERS.has(name)) await succeeds(['systemctl', 'disable', '--now', name]);
   progress(`installed Debian packages in ${secondsSince(started)}`);
 }
 

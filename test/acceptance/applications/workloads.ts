@@ -2,11 +2,12 @@
  * Patroni, kube-apiserver and etcdctl as Deployments. The local cluster cannot pull their images, so the programs are
  * mounted from the host into a busybox container. Everything about etcd comes from the guide and the user's Secret.
  */
+import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { request } from 'node:https';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { stringify } from 'yaml';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
@@ -21,7 +22,6 @@ import type { TestNamespace } from '../../e2e/namespace.ts';
 import { readSettings } from './recipes.ts';
 
 const PATRONI_VERSION = '4.1.5';
-const POSTGRES_BIN = '/usr/lib/postgresql/15/bin';
 const API_TOKEN = 'test';
 const NOBODY = 65_534;
 
@@ -75,9 +75,15 @@ const deploy = async (ns: TestNamespace, workload: Workload): Promise<void> => {
   await waitForRollout(ns, workload.name);
 };
 
+/** Returns the directory of PostgreSQL's programs, in whichever version this distribution has. */
+const installPostgres = async (): Promise<string> => {
+  const find = (): string | undefined => globSync('/usr/lib/postgresql/*/bin/postgres')[0];
+  await ensureProgram(find() ?? 'postgres', 'postgresql', toStderr);
+  return dirname(find() ?? assert.fail('the package postgresql has no server'));
+};
+
 /** Uses Debian's Python, because that is the one that the container gets with /usr. */
 const installPatroni = async (): Promise<string> => {
-  await ensureProgram(`${POSTGRES_BIN}/postgres`, 'postgresql-15', toStderr);
   await ensureProgram('/usr/share/python-wheels', 'python3-venv', toStderr);
   const directory = join(cacheDirectory(), `patroni-${PATRONI_VERSION}`);
   if (!existsSync(join(directory, 'bin/patroni'))) {
@@ -98,7 +104,7 @@ export const deployPatroni = async (ns: TestNamespace): Promise<void> => {
     postgresql: {
       listen: '127.0.0.1:5432',
       connect_address: 'main-0:5432',
-      bin_dir: POSTGRES_BIN,
+      bin_dir: await installPostgres(),
       data_dir: '/tmp/data',
       pgpass: '/tmp/pgpass',
       parameters: { unix_socket_directories: '/tmp' },
@@ -123,7 +129,7 @@ export const deployPatroni = async (ns: TestNamespace): Promise<void> => {
 };
 
 export const sql = async (ns: TestNamespace, statement: string): Promise<string> => {
-  const psql = [`${POSTGRES_BIN}/psql`, '--host=/tmp', '--username=postgres', '-Atc', statement];
+  const psql = [`${await installPostgres()}/psql`, '--host=/tmp', '--username=postgres', '-Atc', statement];
   return (await ns.kubectl(['exec', 'deployment/patroni', '--', ...psql])).trim();
 };
 
