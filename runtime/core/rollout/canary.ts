@@ -82,7 +82,7 @@ const isLongDown = (s: ClusterState, slot: Slot): boolean => {
 
 /** `Failing` if the member is down because of the revision that it runs, and `Down` if the cause may be another. */
 const stateWithoutUpdate = (s: ClusterState, rollout: Rollout, slot: Slot): 'Failing' | 'Down' | undefined => {
-  if (slot.pod === undefined || runsRevision(slot, rollout.update)) return undefined;
+  if (runsRevision(slot, rollout.update)) return undefined;
   // A Pod with an earlier update revision returns to the current one first, unless that has failed on it too.
   const { members = [] } = s.quorum?.status.trial ?? {};
   const hasFailedBefore = members.some(({ name, was }) => name === slot.member.name && was === 'Failing');
@@ -117,7 +117,7 @@ const chooseFailing: Choice = (s, rollout) => {
 /** Members that are down for an unknown cause get it one at a time. */
 const chooseDown: Choice = (s, rollout) => {
   const tried = triedMembers(s, rollout);
-  const down = s.occupied.find((slot) => !tried.includes(slot) && stateWithoutUpdate(s, rollout, slot) === 'Down');
+  const down = s.occupied.find((slot) => stateWithoutUpdate(s, rollout, slot) === 'Down');
   // Members cannot serve before a majority is back, so it has to be enough that the others have started.
   const hasStarted = (slot: Slot) => runsRevision(slot, rollout.update) && slot.pod?.container.state === 'running';
   return down !== undefined && tried.every(hasStarted)

@@ -21,8 +21,7 @@ export const downgrade: Rule<Listed> = {
     if (target !== undefined && compareMinors(target, wanted) < 0) {
       return { do: 'Downgrade', action: 'cancel', target: minorOf(target) };
     }
-    const running = runningVersions(s);
-    if (running === undefined || !needsDowngrade(running, wanted)) return undefined;
+    if (!needsDowngrade(runningVersions(s), wanted)) return undefined;
     const refusal = rolloutRefusal(s);
     if (refusal !== undefined) return { do: 'AskHuman', reason: 'UpgradeRefused', message: refusal };
     // A member that is down could not migrate its data and would fail to start afterwards.

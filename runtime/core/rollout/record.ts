@@ -57,7 +57,7 @@ const nextMetadata = (
   pods: readonly ObservedPod[],
 ): Served => {
   const { metadata, previousMetadata } = served;
-  const common = (pods.length === 0 ? undefined : commonMetadata(pods)) ?? metadata;
+  const common = commonMetadata(pods) ?? metadata;
   if (change === undefined) return { metadata: metadata ?? common, previousMetadata: undefined };
   if (change.state === 'Promoted') {
     const hasStarted = occupied.some((slot) => slot.serving && isCreatedWithUpdate(change, slot));

@@ -4,6 +4,8 @@ import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
 import { parseObserved, START } from '../../../test/scenarios/notation.ts';
 import type { ObservedPod, ObservedResources } from '../cluster/observed.ts';
 import { plan } from '../plan.ts';
+import { resizeInPlace } from './resize.ts';
+import { certificate, clientTls, type Member, operation, type Setup, table } from './rollout.fixture.ts';
 
 const burstable = (cpu: string, memory: string) => ({ requests: { cpu, memory: '1Gi' }, limits: { memory } });
 const BEFORE = burstable('100m', '2Gi');
@@ -86,3 +88,67 @@ for (const [when, ...args] of [
   ['the API server has rejected the request', MORE, {}, {}, ['resizeInPlace']],
 ] as [string, ...Parameters<typeof decide>][])
   it(`restarts the member if ${when}`, () => assert.equal(decide(...args), 'DeletePods'));
+
+const resizing = (
+  from: ResourceRequirements,
+  to: ResourceRequirements,
+  first: Member = {},
+  last: Member = {},
+): Setup => {
+  const resources = { requested: from, actual: from, isInfeasible: false };
+  const canary = {
+    ...last,
+    member: { fixedHash: 'same', ...last.member },
+    pod: { fixedHash: 'same', resources, ...last.pod },
+  };
+  return {
+    current: { etcd: { resources: from } },
+    update: { etcd: { resources: to } },
+    members: [first, {}, canary],
+    trial: { members: [{ name: 'demo-2', was: 'Serving' }] },
+  };
+};
+
+const cpu = (value: string) => ({ requests: { cpu: value } });
+const [SMALL, LARGE] = [cpu('1'), cpu('2')];
+const DOWN: Member = { is: 'silent' };
+const NO_HASH = { member: { fixedHash: undefined as never }, pod: { fixedHash: undefined } };
+const BOTH = { requests: { cpu: '1', memory: '1Gi' }, limits: { cpu: '2', memory: '1Gi' } };
+const DEFAULTED = { requests: SMALL.requests, limits: { cpu: '4' } };
+const UNDER_WAY = {
+  runs: 'earlier',
+  pod: { resources: { requested: DEFAULTED, actual: DEFAULTED, isInfeasible: false, requestedAt: START } },
+} as const;
+
+table('a member is resized', (s) => (resizeInPlace.evaluate(s) as { resources?: object } | undefined)?.resources, {
+  'to the new requests': [resizing(SMALL, LARGE), LARGE],
+  'not during a membership change': [
+    { ...resizing(SMALL, LARGE), status: operation('AddMember', 'demo-3') },
+    undefined,
+  ],
+  'not while it does not serve': [resizing(SMALL, LARGE, {}, { is: 'unready' }), undefined],
+  'not if it predates the hash of the other settings': [resizing(SMALL, LARGE, {}, NO_HASH), undefined],
+  'not out of BestEffort': [resizing({}, SMALL), undefined],
+  'not into Guaranteed': [resizing(BOTH, { limits: BOTH.limits }), undefined],
+  'up while another member is down': [resizing(SMALL, LARGE, DOWN), LARGE],
+  'not down while another member is down': [resizing(LARGE, SMALL, DOWN), undefined],
+  'to no first CPU limit while another member is down': [resizing(SMALL, DEFAULTED, DOWN), undefined],
+  'to no first memory limit': [resizing(SMALL, { ...SMALL, limits: { memory: '1Gi' } }), undefined],
+  'down while all serve': [resizing(LARGE, SMALL), SMALL],
+  'with what admission has added, in the middle of a resize': [
+    resizing(SMALL, LARGE, {}, UNDER_WAY),
+    { ...DEFAULTED, ...LARGE },
+  ],
+});
+
+table('a restart for new CAs', resizeInPlace.evaluate, {
+  'is no resize': [
+    {
+      ...resizing({}, {}),
+      update: 'none',
+      current: clientTls(true),
+      observed: { certificates: [certificate('client')] },
+    },
+    undefined,
+  ],
+});

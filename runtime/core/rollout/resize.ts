@@ -31,7 +31,7 @@ const isSameAmount = (a: string | undefined, b: string | undefined): boolean =>
 /** The API server defaults a missing request to the limit. */
 const withDefaults = ({ requests, limits }: ResourceRequirements = {}): ResourceRequirements => ({
   requests: { ...limits, ...requests },
-  ...(limits === undefined ? {} : { limits }),
+  limits: { ...limits },
 });
 
 const qosClass = ({ requests, limits }: ResourceRequirements): string =>

@@ -106,7 +106,7 @@ const replaceInMemory = (s: Listed, slot: Slot): Step => {
 };
 
 const updateNextMember = (s: Listed): Step | undefined => {
-  if (s.quorum.status.operation !== undefined || s.occupied.length === 0) return undefined;
+  if (s.quorum.status.operation !== undefined) return undefined;
   // A Pod can be ready and labelled as a voter yet unresponsive, in which case its vote may be missing.
   if (!s.occupied.every((slot) => isHealthyVoter(slot) && !isVolumeHeldByPod(slot))) return undefined;
   if (!s.occupied.every((slot) => slot.serving || needsRolloutToServe(slot))) return undefined;

@@ -12,9 +12,8 @@ import { canaryState } from './rollout.ts';
 type Choice = 'current' | 'update';
 
 /** Whether the member serves, or did so until the cluster lost its quorum. */
-const isUp = ({ serving, pod }: RevisionSlot): boolean =>
-  serving ||
-  (pod?.container.state === 'running' && pod.container.id === pod.verifiedContainer && pod.unreadyOther === undefined);
+const isUp = ({ pod }: RevisionSlot): boolean =>
+  pod?.container.state === 'running' && pod.container.id === pod.verifiedContainer && pod.unreadyOther === undefined;
 
 /**
  * The one member without a Pod that starts with the update revision now. There is none while another is starting with

@@ -19,7 +19,7 @@ export const SOAK_MS = 30_000;
 export const SOAK_DEADLINE_MS = 4 * SOAK_MS;
 
 export const isWatched = (soak: Soak | undefined, { pod }: RevisionSlot): soak is Soak =>
-  pod?.deleting === false && pod.uid === soak?.podUID;
+  soak !== undefined && soak.podUID === pod?.uid;
 
 export const watchedSince = (soak: Soak | undefined, slot: RevisionSlot): Instant | undefined =>
   isWatched(soak, slot) && soak.since !== undefined ? Date.parse(soak.since) : undefined;

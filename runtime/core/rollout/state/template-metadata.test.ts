@@ -5,10 +5,22 @@ import type { EtcdMemberSpec } from '../../../../api/generated/etcdmember.gen.ts
 import { ANNOTATIONS, LABELS } from '../../../../api/names.ts';
 import { restartRelevantSpec } from '../../../../api/restart-part.ts';
 import { omitUndefined } from '../../../../api/util/omit-undefined.ts';
-import { metadataPatch, metadataRecord } from './template-metadata.ts';
+import { forMember, metadataPatch, metadataRecord } from './template-metadata.ts';
 
 describe('metadata that changes in place', () => {
   const before = metadataRecord({ labels: { team: 'a', kept: 'x' }, annotations: { note: 'n' } });
+
+  test('never marks a Pod as verified', () => {
+    assert.equal(metadataRecord({ annotations: { [ANNOTATIONS.verifiedContainer]: 'x' } }), metadataRecord({}));
+  });
+
+  test("differs between members only in the member's name, if it has one", () => {
+    const member = { name: 'demo-1' };
+    assert.deepEqual(forMember({ labels: { [LABELS.member]: 'demo-0' } }, member).labels, {
+      [LABELS.member]: 'demo-1',
+    });
+    assert.deepEqual(forMember({}, member), {});
+  });
 
   test('removes labels that an earlier template had and this one does not', () => {
     const { labels, annotations } = metadataPatch(before, { labels: { kept: 'y' } });

@@ -38,7 +38,7 @@ type Patch = Readonly<Record<string, string | null>>;
 const difference = (before: StringMap, now: StringMap): Patch => ({
   ...Object.fromEntries(
     Object.keys(before)
-      .filter((key) => !(key in now) && !key.startsWith(`${GROUP}/`))
+      .filter((key) => !key.startsWith(`${GROUP}/`))
       .map((key): [string, null] => [key, null]),
   ),
   ...now,
