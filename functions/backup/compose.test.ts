@@ -153,7 +153,12 @@ describe('the Backup step', () => {
 
   test("copies the schedule's condition to the EtcdCluster", () => {
     assert.deepEqual(composed({ backup }, withCondition('False')).conditions, [
-      { type: 'BackupHealthy', status: 'False', reason: 'BackupFailed', message: 'no space' },
+      {
+        type: 'BackupHealthy',
+        status: 'False',
+        reason: 'BackupFailed',
+        message: 'no space. Check spec.backup.destination.',
+      },
     ]);
     assert.equal(composed({ backup }).conditions?.[0]?.status, 'Unknown');
   });
