@@ -42,7 +42,9 @@ export type Go = (args: readonly string[], timeoutMs: number, onErrorLine?: (lin
 function goIn(directory: string, { toolchain }: ModuleGraph): Go {
   const goflags = `${process.env.GOFLAGS ?? ''} -mod=mod`.trim();
   const chosen = omitUndefined({ GOTOOLCHAIN: toolchain });
-  const env = { ...process.env, CGO_ENABLED: '0', GOFLAGS: goflags, GOWORK: 'off', ...chosen };
+  // The compiler spends a sixth less CPU time if it collects garbage less often.
+  const memory = { GOGC: '400', GOMEMLIMIT: '3GiB' };
+  const env = { ...memory, ...process.env, CGO_ENABLED: '0', GOFLAGS: goflags, GOWORK: 'off', ...chosen };
   return (args, timeoutMs, onErrorLine) =>
     run(['go', ...args], { cwd: directory, timeoutMs, env, ...omitUndefined({ onErrorLine }) });
 }
