@@ -30,6 +30,12 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     'Killed',
     /events of the Pod/,
   ],
+  [
+    'a power loss, with a log that starts in the middle of such a warning',
+    { exitCode: 255, reason: 'Unknown', message: 'demo.a.svc on 10.96.0.10:53: no such host"}\n{"level":"info"}\n' },
+    'Unknown',
+    /see its log/,
+  ],
   ['a clean shutdown', { exitCode: 0, reason: 'Completed' }, 'Stopped', /was stopped, or its member was removed/],
   ['a shutdown by signal', { exitCode: 143, reason: 'Error', signal: 15 }, 'Stopped', /was stopped/],
   [

@@ -238,9 +238,11 @@ const findCause = (exit: Exit, text: string, detail: string | undefined): ExitCa
   // etcd exits with 0 on SIGTERM because it is PID 1 of its container. A removed member also exits with 0.
   if (exit.exitCode === 0) return 'Stopped';
 
+  // etcd exits by itself if it cannot do without a name. One that was killed, or lost power, only warned about a peer's.
+  const patterns = PATTERNS.filter(([, cause]) => cause !== 'DnsNotResolving' || exit.exitCode < SIGNAL_EXIT_BASE);
   const found =
-    PATTERNS.find(([pattern]) => detail !== undefined && pattern.test(detail)) ??
-    PATTERNS.find(([pattern]) => pattern.test(withoutInfoLines(text)));
+    patterns.find(([pattern]) => detail !== undefined && pattern.test(detail)) ??
+    patterns.find(([pattern]) => pattern.test(withoutInfoLines(text)));
   if (found !== undefined) {
     const [, cause] = found;
     return cause === 'WipedOrWalGone' && exit.joining === true ? 'PeersNotReached' : cause;
