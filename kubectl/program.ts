@@ -1,6 +1,7 @@
 /** The command table, the global flags and argument parsing. */
 
 import { CommanderError, Option, Command as Parser } from 'commander';
+import { withDocURLs } from '../api/docs.ts';
 import type { MemberRequest } from '../api/names.ts';
 import type { AccessFlags } from './access/kubeconfig.ts';
 import type { Command, CommandArgs, Output } from './cli/command.ts';
@@ -25,6 +26,7 @@ import { report } from './commands/report/command.ts';
 import { restore } from './commands/restore/command.ts';
 import { snapshotListCommand, snapshotProveCommand, snapshotTakeCommand } from './commands/snapshot/command.ts';
 import { snapshotDownload } from './commands/snapshot/download.ts';
+import { snapshotSave } from './commands/snapshot/save.ts';
 import { space } from './commands/space/command.ts';
 import { status } from './commands/status/command.ts';
 import { timeline } from './commands/timeline/command.ts';
@@ -43,6 +45,7 @@ export const COMMANDS: readonly Command[] = [
   snapshotTakeCommand,
   snapshotProveCommand,
   snapshotDownload,
+  snapshotSave,
   restore,
   history,
   replace,
@@ -64,7 +67,14 @@ export const COMMANDS: readonly Command[] = [
 ];
 
 /** Descriptions of the command groups, such as `snapshot` in `snapshot take`. */
-const GROUPS: Readonly<Record<string, string>> = { snapshot: 'List, take, test and download snapshots' };
+const GROUPS: Readonly<Record<string, string>> = { snapshot: 'List, take, test, download and save snapshots' };
+
+/** Words that users try as commands, with what to run instead. The parser would suggest the most similar name. */
+const MISTAKEN_COMMANDS: ReadonlyMap<string, string> = new Map([
+  ['upgrade', 'To upgrade etcd, change spec.version. To preview that: kubectl etcd plan NAME version=VERSION'],
+  ['scale', 'To scale a cluster: kubectl scale etcdcluster NAME --replicas=N'],
+  ['backup', 'To back up now: kubectl etcd snapshot take NAME. For scheduled backups, see docs/guides/backup.md'],
+]);
 
 export type Flags = AccessFlags & { readonly output: Output; readonly requestTimeout?: number | undefined };
 
@@ -120,7 +130,7 @@ const parserFor = (act: Act, write: Write): { readonly program: Parser; readonly
       if (repeats) parser.option(flags, what, (value: string, earlier: string[] = []) => [...earlier, value]);
       else parser.option(flags, what);
     }
-    if (command.helpFooter !== undefined) parser.addHelpText('after', command.helpFooter);
+    if (command.helpFooter !== undefined) parser.addHelpText('after', withDocURLs(command.helpFooter));
     return parser.action(() => act(command, parser, () => program.opts<Flags>()));
   });
   return { program, leaves };
@@ -133,6 +143,13 @@ export const runProgram = async (args: readonly string[], run: Run, write: Write
     write.err(
       'An argument is not valid UTF-8, or contains U+FFFD. Select such a key by a shorter prefix, or use etcdctl.\n',
     );
+    return 1;
+  }
+  const [first = ''] = args;
+  if (first === '--version') return await runProgram(['version', '--client', ...args.slice(1)], run, write);
+  const instead = MISTAKEN_COMMANDS.get(first);
+  if (instead !== undefined) {
+    write.err(`error: unknown command '${first}'\n${withDocURLs(instead)}\n`);
     return 1;
   }
   let code = 0;

@@ -98,7 +98,7 @@ export const buildStorePod = async (
   const pod = build(settings, helperSource(cluster, members, ifKnown(quorum)));
   if (settings.image === '') {
     throw new CommandError(
-      `The operator image is not recorded for this backup. Specify it with --image. To find it: ${kubectl(`get deployment/${RUNTIME} -o wide`, SYSTEM_NAMESPACE)}`,
+      `The operator image is not recorded. Specify it with --image. To find it: ${kubectl(`get deployment/${RUNTIME} -o wide`, SYSTEM_NAMESPACE)}`,
     );
   }
   const member = pods.find(

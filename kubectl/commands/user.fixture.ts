@@ -52,8 +52,8 @@ export type User = {
   readonly metrics?: Connection['metrics'];
   /** The content of the input file or stdin. */
   readonly file?: string;
-  /** The output stream of a command executed in a Pod. */
-  readonly sent?: () => AsyncIterable<Uint8Array>;
+  /** The output stream of kubectl, such as that of a command executed in a Pod. */
+  readonly sent?: (args: readonly string[]) => AsyncIterable<Uint8Array>;
   readonly now?: () => number;
   /** Receives the files that the command writes. */
   readonly saved?: (name: string, content: Uint8Array) => void;
@@ -122,7 +122,7 @@ export const runAs = async (
       kubectl: (words) => `kubectl ${words}`,
       metrics,
       run: () => assert.fail('kubectl is not needed'),
-      stream: () => sent?.() ?? assert.fail('no stream is expected'),
+      stream: (args) => sent?.(args) ?? assert.fail('no stream is expected'),
       read: async (args) => kubectl?.(args.join(' ')),
       ask: async (args, input) =>
         withInput?.(args.join(' '), input) ?? assert.fail('no kubectl call with stdin is expected'),

@@ -51,7 +51,7 @@ describe('shell completion offers', () => {
   });
 
   it('subcommands and their arguments', () => {
-    assert.deepEqual(words('snapshot '), ['list', 'take', 'prove', 'download']);
+    assert.deepEqual(words('snapshot '), ['list', 'take', 'prove', 'download', 'save']);
     assert.equal(words('snapshot take '), 'clusters');
     assert.deepEqual(words('snapshot take demo '), [], 'the name of a new snapshot');
     assert.equal(words('snapshot prove '), 'snapshots');

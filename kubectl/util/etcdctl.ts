@@ -76,7 +76,7 @@ const COMMANDS: Readonly<Record<string, CommandPolicy>> = {
   ),
   'snapshot restore': instead('Create an EtcdRestore (docs/guides/restore.md)'),
   'snapshot save': instead(
-    'Run kubectl etcd snapshot take NAME, then kubectl etcd snapshot download SNAPSHOT. Without quorum, see docs/runbooks/quorum-loss.md',
+    'Run kubectl etcd snapshot take NAME, then kubectl etcd snapshot download SNAPSHOT. Without quorum, run kubectl etcd snapshot save MEMBER',
   ),
 };
 

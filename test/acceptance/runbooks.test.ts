@@ -101,7 +101,7 @@ test(
     await ns.kubectl(['delete', 'pods,pvc', '--wait=false', ...lost.map((pod) => pod.metadata.name)]);
     await until('Available', { reason: 'QuorumLost' });
     await follow('quorum-loss', 'Diagnosis');
-    // The first block needs etcdctl and a port-forward on the reader's machine.
+    // test/contract/save-member.test.ts runs the command in the first block.
     const [, recover = ''] = await readShellBlocks('runbooks/quorum-loss.md', 'Recover from a survivor or a snapshot');
     assert.match(await run(recover), /demo has quorum/);
     assert.match(await reader.run('kubectl etcd ctl demo -- get greeting'), /hello/);

@@ -39,7 +39,7 @@ const admissionPolicies = clusterScoped<AdmissionPolicy>(
   'validatingadmissionpolicies',
   'ValidatingAdmissionPolicy',
 );
-const deployments: Resource<Deployment> = {
+export const deployments: Resource<Deployment> = {
   ...{ group: 'apps', version: 'v1', plural: 'deployments', kind: 'Deployment', namespaced: true },
 };
 export const certificateSets: Resource = {

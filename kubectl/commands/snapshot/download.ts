@@ -8,10 +8,10 @@ import { CommandError } from '../../cli/command-error.ts';
 import { buildStorePod, STORE_POD_OPTIONS } from '../../cli/store-pod.ts';
 import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
-import { labelled, sections } from '../../util/terminal.ts';
+import { labelled, type Page, sections } from '../../util/terminal.ts';
 import { readSnapshot } from './command.ts';
 
-type Saved = { readonly file: string; readonly sizeBytes: number; readonly sha256: string };
+export type Saved = { readonly file: string; readonly sizeBytes: number; readonly sha256: string };
 
 export type SnapshotDownload = Saved & {
   readonly apiVersion: typeof OUTPUT_VERSION;
@@ -39,18 +39,38 @@ const buildDownloadPod = async (ctx: CommandContext, name: string, options: Comm
 };
 
 /** Verifies the digest at the end of every etcd snapshot, because kubectl can truncate a stream without an error. */
-const saveFrom = async (ctx: CommandContext, pod: string, path: string): Promise<Saved> => {
-  const { DatabaseDamaged, SEND_EXEC, verifyDatabaseStream } = await import('../../lazy.ts');
-  const { stream } = await ctx.connect();
-  const database = verifyDatabaseStream(stream(execArgs(pod, SEND_EXEC.container, false, SEND_EXEC.command)));
-  const file = await ctx.save(path, database.bytes).catch((error: Error) => {
-    const why =
-      error instanceof DatabaseDamaged ? 'The download was incomplete. Run the command again.' : error.message;
-    throw new CommandError(`No file was written. ${why}`);
+export const saveVerified = async (
+  ctx: CommandContext,
+  bytes: AsyncIterable<Uint8Array>,
+  path: string,
+): Promise<Saved> => {
+  const { DatabaseDamaged, verifyDatabaseStream } = await import('../../lazy.ts');
+  const database = verifyDatabaseStream(bytes);
+  const file = await ctx.save(path, database.bytes).catch((error: unknown) => {
+    throw error instanceof DatabaseDamaged
+      ? new CommandError('The download was incomplete. Run the command again.')
+      : error;
   });
   const { sizeBytes, sha256 } = database.summary();
   return { file, sizeBytes: Number(sizeBytes), sha256 };
 };
+
+const saveFrom = async (ctx: CommandContext, pod: string, path: string): Promise<Saved> => {
+  const { container, command } = (await import('../../lazy.ts')).SEND_EXEC;
+  const { stream } = await ctx.connect();
+  return await saveVerified(ctx, stream(execArgs(pod, container, false, command)), path).catch((error: Error) => {
+    throw new CommandError(`No file was written. ${error.message}`);
+  });
+};
+
+export const savedText = (page: Page, what: string, { file, sizeBytes, sha256 }: Saved): string =>
+  sections(
+    [`Saved ${what} to ${file} (${formatBytes(sizeBytes)}). Checksum verified.`],
+    [
+      ...labelled(page, 'SHA-256', [sha256]),
+      ...labelled(page, 'Warning', ['The file contains all keys and values, unencrypted.']),
+    ],
+  );
 
 export const snapshotDownload: Command = {
   name: 'snapshot download',
@@ -68,14 +88,7 @@ Exits with 0 once the file is written and verified, and with 1 otherwise.`,
       const saved = await runInTemporaryPod(ctx, pod, why, (own) => saveFrom(ctx, own, rest[0] ?? `${name}.db`));
       return { apiVersion: OUTPUT_VERSION, kind: 'SnapshotDownload', name, ...saved };
     },
-    text: (page, { file, name, sizeBytes, sha256 }) =>
-      sections(
-        [`Saved snapshot ${name} to ${file} (${formatBytes(sizeBytes)}). Checksum verified.`],
-        [
-          ...labelled(page, 'SHA-256', [sha256]),
-          ...labelled(page, 'Warning', ['The file contains all keys and values, unencrypted.']),
-        ],
-      ),
+    text: (page, saved) => savedText(page, `snapshot ${saved.name}`, saved),
     exitCode: () => 0,
   }),
 };

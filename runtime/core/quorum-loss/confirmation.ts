@@ -62,12 +62,12 @@ const evaluateSurvivorChoice = (s: ClusterState, name: string): Confirmation => 
   const { slot, isLearner, revision, source } = named;
   if (slot.hasMemoryStorage) {
     return refused(
-      `${name} stores its data in memory and would lose it with its Pod: run "etcdctl snapshot save" against that Pod, upload the file to a store, and recover from it with spec.recovery.source`,
+      `${name} stores its data in memory and would lose it with its Pod: run "kubectl etcd snapshot save ${name}", upload the file to a store, and recover from it with spec.recovery.source`,
     );
   }
   if (slot.volume?.deleting !== false) {
     return refused(
-      `the volume of ${name} is being deleted and will be gone when its Pod terminates: save its data by running "etcdctl snapshot save" against that Pod`,
+      `the volume of ${name} is being deleted and will be gone when its Pod terminates: save its data with "kubectl etcd snapshot save ${name}"`,
     );
   }
   if (isLearner) return refused(`${name} is a learner, and a cluster cannot be recovered from a learner`);

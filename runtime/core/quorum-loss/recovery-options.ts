@@ -107,7 +107,7 @@ export const describeRemainingData = (s: ClusterState): readonly string[] => {
 const describeUnusableSurvivor = (s: ClusterState, offered: bigint): string | undefined => {
   const [further] = findSurvivors(s);
   return further !== undefined && further.revision > offered
-    ? `${further.slot.member.name} has more data, but the operator cannot recover from it: first save that data by running "etcdctl snapshot save" against its Pod`
+    ? `${further.slot.member.name} has more data, but the operator cannot recover from it: first save that data with "kubectl etcd snapshot save ${further.slot.member.name}"`
     : undefined;
 };
 
@@ -115,7 +115,7 @@ const adviseSurvivor = (s: ClusterState, best: Survivor, backups: readonly { rea
   joinAdvice(
     backups.length === 0
       ? undefined
-      : `${best.slot.member.name} has ${backups.every(({ revision }) => best.revision > revision) ? 'more' : 'as much'} data`,
+      : `${best.slot.member.name} has ${backups.every(({ revision }) => best.revision > revision) ? 'more data than' : 'as much data as'} the newest backup`,
     offerSurvivor(
       s,
       `if the other members' data is permanently lost, accept losing any writes that only they had by ${ADD_TO_SPEC}`,
