@@ -113,7 +113,7 @@ export const REASONS = {
   ExternalServiceReady: 'The external Service routes clients to the members. No action is needed.',
   ExternalServiceNotConfigured: 'spec.externalService was removed. No action is needed.',
   ExternalServiceRefused:
-    'spec.externalService is ignored because the cluster has neither mutual TLS nor authentication. Enable one of them, or remove the field.',
+    'spec.externalService is ignored because the cluster has neither mutual TLS nor authentication. Enable one of them, which existing clients must then use too, or remove the field.',
   ExternalServiceClosed:
     'External clients are kept out until the members are observed to enforce mutual TLS or authentication. If this persists, see the Exposed and Degraded conditions.',
   ExternalServicePending:
@@ -178,9 +178,9 @@ export const REASONS = {
   PasswordEndsWithNewline:
     'The root password in the Secret ends with a newline, which is part of the password, so clients that strip it cannot log in. Remove the newline from the Secret, and the operator changes the password.',
   PasswordsInPlaintext:
-    'Clients log in without TLS, as spec.auth.allowPlaintext permits, so anyone who can read the traffic learns their passwords. Add spec.tls.client.',
+    'Clients log in without TLS, as spec.auth.allowPlaintext permits, so anyone who can read the traffic learns their passwords. spec.tls.client ends that, but locks out every client that still uses http, so prepare them first.',
   PeersUnprotected:
-    'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Add spec.tls.peer, which does not affect clients.',
+    'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Add spec.tls.peer, which does not affect clients but cannot be removed again.',
   ServerCertificateIsRoot:
     "The server certificate has the common name root, so etcd's JSON gateway can give requests without a login full access. Reissue it without a common name.",
   IssuerShared:
@@ -191,7 +191,8 @@ export const REASONS = {
   OwnCertificateNeeded:
     'etcd has the user, but the cluster requires client certificates and the operator has no issuer. Give the application a certificate as described in the message.',
   UserPending: 'The operator is creating or updating the user and its Secret. Wait for this to finish.',
-  AuthNotEnabled: 'EtcdUsers need authentication. Set spec.auth.enabled in the EtcdCluster.',
+  AuthNotEnabled:
+    'EtcdUsers need authentication. Set spec.auth.enabled in the EtcdCluster, which locks out every client that does not log in.',
   NamespaceNotAllowed:
     "No rule in the cluster's spec.auth.allowUsers selects this namespace, so any earlier credentials are revoked. An administrator must label the namespace or add a rule.",
   PrefixNotAllowed:

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events';
 import { createInterface } from 'node:readline/promises';
+import { withDocURLs } from '../api/docs.ts';
 import { PORTS } from '../api/names.ts';
 import { plainText } from '../api/util/plain-text.ts';
 import release from '../package.json' with { type: 'json' };
@@ -120,7 +121,7 @@ const hint = (error: unknown): string => {
 
 /** Sanitizes the message, which may quote a server's response. */
 const errorMessage = (error: unknown): string =>
-  plainText(error instanceof Error ? error.message : String(error), 2_000);
+  withDocURLs(plainText(error instanceof Error ? error.message : String(error), 2_000));
 
 /** The first argument that `kubectl_complete-etcd` passes to this binary. */
 const COMPLETE = '__complete';

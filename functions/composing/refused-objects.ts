@@ -1,6 +1,6 @@
 /**
  * Keeps objects that the API server refuses out of the desired state, because Crossplane writes no status while one of
- * them is in it. `status.refusedObjects` remembers them; see docs/design/architecture.md#objects-that-do-not-work.
+ * them is in it. `status.refusedObjects` remembers them; see docs/design/crossplane.md#objects-that-do-not-work.
  */
 import { applyError, invalidKeys } from '../../api/apply-errors.ts';
 import type { EtcdClusterStatus } from '../../api/generated/etcdcluster.gen.ts';

@@ -141,7 +141,7 @@ const respondWithStatus = (
  * The desired EtcdCluster. Crossplane merges in the conditions from its cache, which often lacks its own last write, so
  * stale conditions could reappear, such as Ready=True in the middle of a change. Including the cached `resourceVersion`
  * makes that write fail with a conflict, and Crossplane reads the object again (see
- * docs/design/architecture.md#stale-status-writes).
+ * docs/design/crossplane.md#stale-status-writes).
  */
 const desiredCluster = ({ observed, desired }: RunFunctionRequest, status: ProjectedStatus): object => {
   const before = asRecord(desired?.composite?.resource);

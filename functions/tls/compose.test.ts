@@ -423,11 +423,11 @@ describe('the Exposed condition', () => {
   test('is True with auth but no peer TLS, and explains the fix', () => {
     assert.match(
       exposedCondition({ tls: OWN, auth }),
-      /^True PeersUnprotected .*port 2380.*Add spec\.tls\.peer, or set spec\.tls\.managed$/,
+      /^True PeersUnprotected .*port 2380.*Add spec\.tls\.peer, which does not affect clients but cannot be removed/,
     );
-    // Alone, that field would lock out the clients.
     const plaintext = { auth: { ...auth, allowPlaintext: true } };
-    assert.match(exposedCondition(plaintext), /spec\.tls\.managed together with spec\.tls\.plaintextClients$/);
+    assert.match(exposedCondition(plaintext), /spec\.tls\.client ends that, but locks out every client/);
+    assert.doesNotMatch(exposedCondition(plaintext), /spec\.tls\.managed/);
     assert.equal(exposedCondition({ tls: OWN }), 'False NothingExposed');
   });
 
@@ -495,7 +495,7 @@ describe('the Exposed condition', () => {
     const client = { certManager: { serverIssuerRef: shared, operatorClientIssuerRef: shared } };
     assert.match(
       exposedCondition({ tls: { client }, auth }),
-      /^True PeersUnprotected .*spec\.tls\.managed\. Members accept every client/,
+      /^True PeersUnprotected .*removed again\. Members accept every client/,
     );
   });
 });

@@ -22,6 +22,7 @@ const issuerName = (issuer: IssuerType & { readonly name: string }): string =>
 /** The gaps, most severe first. They are only reported, because such specs have always been accepted. */
 const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
   const { client, peer } = spec.tls ?? {};
+  const { takeover } = spec;
   const clients = client?.certManager?.operatorClientIssuerRef;
   const peers = peer?.certManager?.issuerRef;
   return [
@@ -30,7 +31,8 @@ const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
           {
             reason: 'PasswordsInPlaintext',
             message:
-              'Passwords, tokens and data cross the network unencrypted, as spec.auth.allowPlaintext permits. Add spec.tls.client',
+              'Passwords, tokens and data cross the network unencrypted, as spec.auth.allowPlaintext permits. ' +
+              'spec.tls.client ends that, but locks out every client that still uses http',
           } as const,
         ]
       : []),
@@ -40,7 +42,7 @@ const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
             reason: 'PeersUnprotected',
             message:
               'Clients must authenticate, but any process that can reach port 2380 of a member can act as a peer, write data and ' +
-              `disable authentication. Add spec.tls.peer, or set spec.tls.managed${client === undefined ? ' together with spec.tls.plaintextClients' : ''}`,
+              `disable authentication. ${takeover === undefined ? 'Add' : 'Once the migration is complete, add'} spec.tls.peer, which does not affect clients but cannot be removed again`,
           } as const,
         ]
       : []),

@@ -2,10 +2,11 @@
 
 import { REASONS, type Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
-import { type Action, type ActionBuilder, editField, type Kubectl, type Subject } from './actions.ts';
+import { type ActionBuilder, editField, fix, inspect, type Kubectl, type Suggestion } from './actions.ts';
 import { REMEDIES, type RemedyDefinition } from './remedies.ts';
+import type { Situation } from './situation.ts';
 
-export type Remedy = { readonly actions: readonly Action[]; readonly page?: string };
+export type Remedy = { readonly actions: readonly Suggestion[]; readonly page?: string };
 
 /** Reasons that Crossplane sets on an EtcdCluster. They are described here because only the plugin uses them. */
 const CROSSPLANE_REASONS: Readonly<Record<string, { readonly description: string; readonly suggest: ActionBuilder }>> =
@@ -14,7 +15,11 @@ const CROSSPLANE_REASONS: Readonly<Record<string, { readonly description: string
       description:
         'Crossplane reconciliation is paused for this EtcdCluster, so edits have no effect. The members keep running.',
       suggest: ({ cluster }, kubectl) => [
-        { purpose: 'resume reconciliation', command: kubectl(`annotate etcdcluster ${cluster} crossplane.io/paused-`) },
+        fix(
+          'resumeCrossplane',
+          'resume reconciliation',
+          kubectl(`annotate etcdcluster ${cluster} crossplane.io/paused-`),
+        ),
       ],
     },
     ReconcileError: {
@@ -22,16 +27,16 @@ const CROSSPLANE_REASONS: Readonly<Record<string, { readonly description: string
         'Crossplane cannot reconcile the EtcdCluster, so edits have no effect. Existing members keep running.',
       suggest: (subject, kubectl) =>
         subject.details?.rejectedByFunction === true
-          ? editField('what the message names')(subject, kubectl)
+          ? editField('correctField', 'what the message names')(subject, kubectl)
           : [
-              {
-                purpose: 'check that the composition function is healthy',
-                command: kubectl('get functions.pkg.crossplane.io', null),
-              },
-              {
-                purpose: 'check the Crossplane logs',
-                command: kubectl('logs deployment/crossplane --tail=50', 'crossplane-system'),
-              },
+              inspect(
+                'check that the composition function is healthy',
+                kubectl('get functions.pkg.crossplane.io', null),
+              ),
+              inspect(
+                'check the Crossplane logs',
+                kubectl('logs deployment/crossplane --tail=50', 'crossplane-system'),
+              ),
             ],
     },
   };
@@ -54,7 +59,7 @@ export const describeReason = (reason: string, member: string | undefined): stri
 export const safeName = (name: string | undefined): string | undefined =>
   name !== undefined && /^[a-z0-9.-]+$/.test(name) ? name : undefined;
 
-export const remedyFor = (reason: string, subject: Subject, kubectl: Kubectl): Remedy => {
+export const remedyFor = (reason: string, subject: Situation, kubectl: Kubectl): Remedy => {
   // A Pod that is waiting for its volume's node is unscheduled, so only the details name that node.
   const { member, pod, node = subject.details?.node } = subject;
   const safe = { ...subject, member: safeName(member), pod: safeName(pod), node: safeName(node) };

@@ -1,31 +1,38 @@
 /** Suggested commands for problems with continuous backup. */
 import { archiverSelector } from '../cluster/archive.ts';
-import { type Action, type ActionBuilder, combine, editField, type Kubectl, listSnapshots } from './actions.ts';
+import {
+  type Action,
+  type ActionBuilder,
+  combine,
+  editField,
+  fix,
+  inspect,
+  type Kubectl,
+  listSnapshots,
+  type Suggestion,
+} from './actions.ts';
 
 export const showArchiverLogs: ActionBuilder = ({ cluster }, kubectl) => [
-  {
-    purpose: "check the archiver's log for errors of etcd or the store",
-    command: kubectl(`logs -l ${archiverSelector(cluster)} --tail=50`),
-  },
+  inspect(
+    "check the archiver's log for errors of etcd or the store",
+    kubectl(`logs -l ${archiverSelector(cluster)} --tail=50`),
+  ),
 ];
 
 export const describeArchiver: ActionBuilder = ({ cluster }, kubectl) => [
-  {
-    purpose: 'check that the archiver is running',
-    command: kubectl(`describe pod -l ${archiverSelector(cluster)}`),
-  },
+  inspect('check that the archiver is running', kubectl(`describe pod -l ${archiverSelector(cluster)}`)),
 ];
 
 export const takeSnapshot: ActionBuilder = ({ cluster, serving }, kubectl) =>
   serving === true
-    ? [{ purpose: 'meanwhile, protect the current data', command: kubectl(`etcd snapshot take ${cluster}`) }]
+    ? [fix('takeSnapshot', 'meanwhile, protect the current data', kubectl(`etcd snapshot take ${cluster}`))]
     : [];
 
 export const compareMemberHashes: ActionBuilder = ({ cluster }, kubectl) => [
-  {
-    purpose: 'check that members at the same revision have the same hash',
-    command: `${kubectl(`etcd ctl ${cluster}`)} -- endpoint hashkv --cluster -w table`,
-  },
+  inspect(
+    'check that members at the same revision have the same hash',
+    `${kubectl(`etcd ctl ${cluster}`)} -- endpoint hashkv --cluster -w table`,
+  ),
 ];
 
 export const showHistory = (cluster: string, kubectl: Kubectl): Action => ({
@@ -35,30 +42,30 @@ export const showHistory = (cluster: string, kubectl: Kubectl): Action => ({
 
 /** The target is in `spec.bootstrap` for a new cluster, in `spec.recovery` without quorum, or in an EtcdRestore. */
 export const chooseAnotherTarget: ActionBuilder = (subject, kubectl) => {
-  const edit = (field: string): readonly Action[] =>
-    editField(`${field}.source.archive`, 'set a target that can be restored as')(subject, kubectl);
+  const edit = (field: string): readonly Suggestion[] =>
+    editField('correctSource', `${field}.source.archive`, 'set a target that can be restored as')(subject, kubectl);
   if (subject.isBootstrapRestore === true) return edit('spec.bootstrap.restore');
   if (subject.serving === false) return [...edit('spec.recovery'), ...listSnapshots(subject, kubectl)];
   return [
-    {
-      purpose: 'list the windows and snapshots that can be restored. This command changes nothing',
-      command: kubectl(`etcd restore ${subject.cluster}`),
-    },
+    inspect(
+      'list the windows and snapshots that can be restored. This command changes nothing',
+      kubectl(`etcd restore ${subject.cluster}`),
+    ),
   ];
 };
 
 const listStore =
   (purpose: string): ActionBuilder =>
-  ({ cluster }, kubectl) => [
-    { purpose: `${purpose}. This command changes nothing`, command: kubectl(`etcd restore ${cluster}`) },
-  ];
+  ({ cluster }, kubectl) => [inspect(`${purpose}. This command changes nothing`, kubectl(`etcd restore ${cluster}`))];
 
 const fixDestination: ActionBuilder = editField(
+  'correctDestination',
   'spec.backup.destination',
   'if its address, credentials and encryption keys are those of the earlier cluster, fix the store or Secret and the cluster continues automatically. Otherwise, correct',
 );
 
 const keepVolumes: ActionBuilder = editField(
+  'ignoreBackups',
   'spec.backup.ifExists to Ignore',
   'only to serve the recreated volumes and give up any later writes in the backups, set',
 );
@@ -81,6 +88,7 @@ export const decideAboutBackups: ActionBuilder = (subject, kubectl) =>
     subject.isComparingVolumes === true
       ? keepVolumes
       : editField(
+          'ignoreBackups',
           'spec.backup.ifExists to Ignore',
           subject.startsFromBackups === true
             ? 'only to start without that data, set'
@@ -93,6 +101,7 @@ export const closeOriginal: ActionBuilder = listStore(
 );
 
 export const resetRootPassword: ActionBuilder = editField(
+  'resetRootPassword',
   'spec.auth.resetRootPasswordOnRestore: true',
   'if the root password of the restored data is lost, give root the one from the Secret: set',
 );

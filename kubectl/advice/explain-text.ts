@@ -9,16 +9,20 @@ import type { Action } from './actions.ts';
 import { type ClusterExplanation, type EventSummary, MAX_EXPLAINED_USERS, type MemberProblem } from './explain.ts';
 import { USERS_PAGE, type UserExplanation } from './explain-user.ts';
 
+const warningText = (page: Page, warning: string | undefined): string[] =>
+  warning === undefined ? [] : indented(page, `Warning: ${warning}`).map((line) => colourize(page, 'warn', line));
+
 /** Commands are grouped by purpose, and never wrapped or coloured so that they can be copied. */
 export const commandsText = (page: Page, actions: readonly Action[]): string[] =>
   [...Map.groupBy(actions, ({ purpose }) => purpose)].flatMap(([purpose, same]) => [
     ...wrap(`${purpose}:`, page.width - 4).map((line, at) => `  ${at === 0 ? '-' : ' '} ${line}`),
     ...same.map(({ command }) => `      ${command}`),
+    ...warningText(page, same[0]?.warning),
   ]);
 
 const actionsText = (page: Page, { actions, keptBy }: Pick<ClusterExplanation, 'actions' | 'keptBy'>): string[] => {
   if (actions.length === 0) return [];
-  const isEdited = actions.some(({ command }) => command.includes(' edit '));
+  const isEdited = actions.some(({ editsSpec }) => editsSpec === true);
   return [
     colourize(page, 'bold', 'What you can do'),
     ...commandsText(page, actions),
@@ -42,7 +46,7 @@ const recoveryOptionsText = (page: Page, explanation: ClusterExplanation): strin
   explanation.consents.length === 0
     ? []
     : [
-        colourize(page, 'bad', 'Last resort, with data loss. Read docs/runbooks/quorum-loss.md first'),
+        colourize(page, 'bad', 'Last resort, with data loss. Read the runbook under Docs first'),
         ...unresponsiveText(page, explanation),
         ...explanation.consents.flatMap(({ says, line }) => [...indented(page, says), `      ${line}`]),
       ];

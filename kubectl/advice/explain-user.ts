@@ -9,7 +9,7 @@ import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { State } from '../cluster/health.ts';
 import { OUTPUT_VERSION } from '../cluster/status.ts';
 import { buildUserStatus, type UserStatus } from '../cluster/users.ts';
-import { type Action, checkOperator, type Kubectl } from './actions.ts';
+import { checkOperator, inspect, type Kubectl, type Suggestion, withWarning } from './actions.ts';
 import { describeReason, safeName } from './advice.ts';
 
 export const USERS_PAGE = 'docs/guides/users.md';
@@ -23,82 +23,96 @@ export type UserExplanation = UserStatus & {
   readonly cluster: NamespacedName;
   /** What the reason means. */
   readonly meaning?: string;
-  readonly actions: readonly Action[];
+  readonly actions: readonly Suggestion[];
 };
 
 /**
  * Several reasons also occur on an EtcdCluster, where they have another remedy. Any reason that is not listed here is a
  * problem of the cluster.
  */
-const suggestActions = (user: EtcdUser, reason: string, kubectl: Kubectl): readonly Action[] => {
+const suggestActions = (user: EtcdUser, reason: string, kubectl: Kubectl): readonly Suggestion[] => {
   const { name, namespace } = user.metadata;
   const ref = userClusterRef(user);
   const cluster = safeName(ref.name) ?? 'CLUSTER';
   const password = safeName(user.spec.passwordSecretRef?.name) ?? 'SECRET';
-  const own = (purpose: string, command: string): Action => ({ purpose, command: kubectl(command) });
-  const atCluster = (purpose: string, command: string): Action => ({
+  const own = (id: Suggestion['id'], purpose: string, command: string): Suggestion => ({
+    id,
+    purpose,
+    command: kubectl(command),
+  });
+  const atCluster = (id: Suggestion['id'], purpose: string, command: string): Suggestion => ({
+    id,
     purpose,
     command: kubectl(command, safeName(ref.namespace) ?? 'NAMESPACE'),
   });
-  const editUser = (purpose: string): Action => own(purpose, `edit etcduser ${name}`);
-  const editCluster = (what: string): Action =>
-    atCluster(`as the cluster's owner, ${what}`, `edit etcdcluster ${cluster}`);
+  const editUser = (purpose: string): Suggestion => own('correctUser', purpose, `edit etcduser ${name}`);
+  const editCluster = (id: Suggestion['id'], what: string): Suggestion =>
+    atCluster(id, `as the cluster's owner, ${what}`, `edit etcdcluster ${cluster}`);
   const labelPassword = own(
+    'labelPassword',
     'let this EtcdUser use the password',
     `label secret ${password} ${LABELS.passwordFor}=${name}`,
   );
   switch (reason as Reason) {
     case 'UserPending':
-      return [own('watch the progress', `etcd explain etcduser/${name} --watch`)];
+      return [own('wait', 'watch the progress', `etcd explain etcduser/${name} --watch`)];
     case 'NotReported':
     case 'SecretUnread':
       return checkOperator({ cluster, serving: undefined }, kubectl);
     case 'ClusterNotFound':
       return [
-        {
-          purpose: 'find the cluster, then recreate the EtcdUser with its name and namespace in spec.clusterRef',
-          command: kubectl('get etcdclusters --all-namespaces', null),
-        },
+        inspect(
+          'find the cluster, then recreate the EtcdUser with its name and namespace in spec.clusterRef',
+          kubectl('get etcdclusters --all-namespaces', null),
+        ),
       ];
     case 'AuthNotEnabled':
-      return [editCluster('enable spec.auth')];
+      return [editCluster('enableAuth', 'enable spec.auth')];
     case 'NamespaceNotAllowed':
       return [
-        {
-          purpose: "compare this namespace's labels with the selectors in the cluster's spec.auth.allowUsers",
-          command: kubectl(`get namespace ${safeName(namespace) ?? 'NAMESPACE'} --show-labels`, null),
-        },
-        editCluster('add a rule for this namespace if none is meant to select it'),
+        inspect(
+          "compare this namespace's labels with the selectors in the cluster's spec.auth.allowUsers",
+          kubectl(`get namespace ${safeName(namespace) ?? 'NAMESPACE'} --show-labels`, null),
+        ),
+        editCluster('allowUser', 'add a rule for this namespace if none is meant to select it'),
       ];
     case 'PrefixNotAllowed':
-      return [editUser('correct spec.permissions'), editCluster('allow the prefix in spec.auth.allowUsers')];
+      return [
+        editUser('correct spec.permissions'),
+        editCluster('allowUser', 'allow the prefix in spec.auth.allowUsers'),
+      ];
     case 'TooManyUsers':
-      return [own('find an EtcdUser that is no longer needed', 'get etcdusers')];
+      return [own('inspect', 'find an EtcdUser that is no longer needed', 'get etcdusers')];
     case 'WriteRefused':
-      return [own('check whether a quota limits the Secrets in this namespace', 'describe resourcequotas')];
+      return [own('inspect', 'check whether a quota limits the Secrets in this namespace', 'describe resourcequotas')];
     case 'NameTaken':
       return [
         atCluster(
+          'inspect',
           "as the cluster's owner, inspect the existing etcd user",
           `etcd ctl ${cluster} -- user get ${etcdUserName(buildUserStatus(user))}`,
         ),
       ];
     case 'SecretTaken':
       return [
-        own('inspect the existing Secret', `describe secret ${safeName(userSecretName(user)) ?? 'SECRET'}`),
+        own('inspect', 'inspect the existing Secret', `describe secret ${safeName(userSecretName(user)) ?? 'SECRET'}`),
         editUser('choose another spec.secret.name'),
       ];
     case 'SecretNotLabelled':
       return [labelPassword];
     case 'SecretMissing':
       return [
-        own('create the Secret with the password', `create secret generic ${password} --from-file=password=FILE`),
+        own(
+          'createPassword',
+          'create the Secret with the password',
+          `create secret generic ${password} --from-file=password=FILE`,
+        ),
         labelPassword,
       ];
     case 'SecretIncomplete':
     case 'SecretTooLarge':
       return [
-        own('inspect the Secret with the password', `describe secret ${password}`),
+        own('inspect', 'inspect the Secret with the password', `describe secret ${password}`),
         editUser('correct or remove spec.passwordSecretRef'),
       ];
     // The message says what to do, and no single command does it.
@@ -106,7 +120,7 @@ const suggestActions = (user: EtcdUser, reason: string, kubectl: Kubectl): reado
     case 'OwnCertificateNeeded':
       return [];
     default:
-      return [atCluster('check the cluster', `etcd explain ${cluster}`)];
+      return [atCluster('inspect', 'check the cluster', `etcd explain ${cluster}`)];
   }
 };
 
@@ -137,6 +151,11 @@ export const buildUserExplanation = (user: EtcdUser, now: number, kubectl: Kubec
     sentence: `EtcdUser ${status.name} is ${status.ready ? 'ready' : 'not ready'}.${describeRejection(user)}`,
     cluster: userClusterRef(user),
     ...omitUndefined({ meaning: reason === undefined ? undefined : describeReason(reason, undefined) }),
-    actions: reason === undefined ? [] : suggestActions(user, reason, kubectl),
+    actions:
+      reason === undefined
+        ? []
+        : suggestActions(user, reason, kubectl).map((action) =>
+            withWarning(action, { cluster: userClusterRef(user).name, serving: undefined }),
+          ),
   };
 };

@@ -3,12 +3,18 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Event } from 'kubernetes-types/core/v1.js';
+import { findCondition } from '../../functions/composing/conditions.ts';
 import { resources } from '../../runtime/ports/kube.ts';
+import { OUT_OF_MEMORY } from '../../test/controllers/bad-commits/platform.ts';
 import { createHarness, type Harness } from '../../test/controllers/harness.ts';
+import { podName } from '../../test/controllers/holds/causes.ts';
 import { bootstrappedWithTls } from '../../test/controllers/security/tls-secrets.ts';
 import { StatusError } from '../../test/fakes/fake-kube-store.ts';
 import { readCluster } from '../cli/read.ts';
+import { MIGRATION } from '../cluster/adopted.ts';
 import { known, type ObservedCauses } from '../cluster/observed.ts';
+import { status } from '../commands/status/command.ts';
+import { runAs } from '../commands/user.fixture.ts';
 import type { Kubectl } from './actions.ts';
 import { buildExplanation, type ClusterExplanation } from './explain.ts';
 import { explanationText } from './explain-text.ts';
@@ -92,7 +98,8 @@ describe('explain', () => {
     assert.ok(!commands(found).some((command) => command.includes('delete')));
     const text = explanationText(page, found);
     assert.equal(text.split('acceptDataLoss').length, 2, 'the recovery line is printed once');
-    assert.match(text, /Last resort, with data loss\. Read docs\/runbooks\/quorum-loss\.md first\n/);
+    assert.match(text, /Last resort, with data loss\. Read the runbook under Docs first\n/);
+    assert.match(text, /^Docs +https:\/\/\S+\/docs\/runbooks\/quorum-loss\.md$/m);
     assert.doesNotMatch(text, /if you delete the Node/);
     const slow = explanationText(page, { ...found, unheard: ['demo-2'] });
     assert.match(slow, /Wait first: demo-2 may have more data than the backup/);
@@ -130,7 +137,72 @@ describe('explain', () => {
     await harness.advance(90_000);
     const found = await explain(harness);
     assert.equal(found.waitsFor?.reason, 'QuorumLost');
-    assert.deepEqual(commands(found), ['kubectl etcd recover demo -n team-a']);
+    assert.deepEqual(
+      found.actions.map(({ id }) => id),
+      ['saveSurvivor', 'recover'],
+    );
+    harness.close();
+  });
+
+  it('does not suggest waiting for a new cluster whose memory is 512m, half a byte', async () => {
+    const harness = createHarness();
+    harness.kubelet.failStarts(/^demo-/, OUT_OF_MEMORY);
+    harness.apply({ resources: { limits: { memory: '512m' } } });
+    await harness.until(async () => (await explain(harness)).troubles.length > 0, 'a member has a problem');
+    const { actions } = await explain(harness);
+    assert.deepEqual(
+      actions.map(({ purpose }) => purpose),
+      ['raise resources.limits.memory (now 512m) in the EtcdCluster'],
+    );
+    harness.close();
+  });
+
+  it('does not count on a majority whose members already report that their data is gone', async () => {
+    const harness = await bootstrapped();
+    for (const ordinal of [0, 1]) harness.kubelet.loseNode(harness.kubelet.nodeOf(podName(harness, ordinal)));
+    await harness.advance(30_000);
+    assert.equal((await explain(harness)).waitsFor?.details?.quorumMayReturn, true);
+    for (const name of ['demo-0', 'demo-1'])
+      harness.change(resources.etcdmembers, name, ({ status }) =>
+        Object.assign(status?.conditions?.find(({ type }) => type === 'Ready') ?? {}, { reason: 'VolumeLost' }),
+      );
+    const text = explanationText(page, await explain(harness));
+    assert.match(text, /the data of demo-0, demo-1 is lost/);
+    assert.doesNotMatch(text.split(/^Rule/m)[0] ?? '', /majority still has|wait a minute/);
+    harness.close();
+  });
+
+  it('says what each member is during a quorum loss', async () => {
+    const harness = await bootstrapped();
+    const lost = [0, 1].map((ordinal) => podName(harness, ordinal));
+    harness.kubelet.makeUnschedulable(/^demo-3-/);
+    for (const name of lost) harness.remove(resources.persistentvolumeclaims, name);
+    await harness.until(({ members }) => members.length === 4, 'there is a slot for a stand-in');
+    for (const name of lost) harness.remove(resources.pods, name);
+    await harness.advance(90_000);
+    const { output } = await runAs(harness, status, { name: 'demo' }, { now: harness.clock.now });
+    assert.match(output, /^demo-2 +\w+ +node-\d +running, no quorum/m);
+    assert.match(output, /^demo-3 \(stand-in\)/m);
+    harness.close();
+  });
+
+  it('leaves the takeover to migrate while that prepares the old members', async () => {
+    const harness = createHarness();
+    harness.apply({ takeover: { service: 'old' } });
+    await harness.until(
+      ({ quorum }) => findCondition(quorum, 'Stalled')?.reason === 'TakeoverBlocked',
+      'it is blocked',
+    );
+    const summary = ({ state, needsUser, actions }: ClusterExplanation) => [
+      state,
+      needsUser,
+      actions.map(({ id }) => id),
+    ];
+    assert.deepEqual(summary(await explain(harness)).slice(1), [true, ['correctField']]);
+    harness.change(resources.etcdclusters, 'demo', ({ metadata }) =>
+      Object.assign(metadata, { annotations: { [MIGRATION]: 'old' } }),
+    );
+    assert.deepEqual(summary(await explain(harness)), ['Changing', undefined, ['inspect']]);
     harness.close();
   });
 

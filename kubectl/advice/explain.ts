@@ -5,7 +5,7 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { hasTrait } from '../../api/reason-traits.ts';
 import { REASONS, type Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
-import { isArchiveSuspended, isComparingVolumes, observedArchive } from '../cluster/archive.ts';
+import { isArchiveSuspended } from '../cluster/archive.ts';
 import { type RecoveryChoice, recoveryOptions } from '../cluster/details.ts';
 import {
   type Cause,
@@ -21,11 +21,12 @@ import { buildStatus, type ClusterStatus, OUTPUT_VERSION } from '../cluster/stat
 import { membersToWaitFor } from '../cluster/unreachable.ts';
 import type { UserStatus } from '../cluster/users.ts';
 import { duration } from '../util/terminal.ts';
-import { type Action, type Kubectl, type Subject, WATCH_PURPOSE } from './actions.ts';
+import { inspect, type Kubectl, type Suggestion, withWarning } from './actions.ts';
 import { describeReason, type Remedy, remedyFor } from './advice.ts';
 import { resetRootPassword, takeSnapshot } from './archive-actions.ts';
 import { USERS_PAGE } from './explain-user.ts';
 import { withPolicyRemedy } from './policy-remedy.ts';
+import { describeSituation, isUnreachable, type Situation } from './situation.ts';
 
 export type MemberProblem = Cause & { readonly member: string; readonly node?: string; readonly pod?: string };
 
@@ -56,7 +57,7 @@ export type ClusterExplanation = Pick<ClusterHealth, 'needsUser'> & {
   /** The EtcdUsers that are not ready. Absent if there are none, or if the cluster is not serving. */
   readonly unreadyUsers?: readonly UserStatus[];
   readonly remarks: readonly Cause[];
-  readonly actions: readonly Action[];
+  readonly actions: readonly Suggestion[];
   /** Recovery options, all of which may lose data. The operator offers them while quorum is lost. */
   readonly consents: readonly RecoveryChoice[];
   /** Members that are running but unresponsive while the operator offers only a snapshot. They may have more data. */
@@ -148,7 +149,7 @@ const MAX_ACTIONS = 5;
 export const MAX_EXPLAINED_USERS = 3;
 
 const userRemedy = ({ name, namespace }: UserStatus, kubectl: Kubectl): Remedy => ({
-  actions: [{ purpose: 'see what an EtcdUser needs', command: kubectl(`etcd explain etcduser/${name}`, namespace) }],
+  actions: [inspect('see what an EtcdUser needs', kubectl(`etcd explain etcduser/${name}`, namespace))],
   page: USERS_PAGE,
 });
 
@@ -170,19 +171,15 @@ const collectMemberProblems = ({ members = [], state, waitsFor, suspended }: Clu
 const findAffectedMember = (cause: Cause, troubles: readonly MemberProblem[]): MemberProblem | undefined =>
   troubles.find(({ member, reason }) => reason === cause.reason || cause.details?.members?.includes(member) === true);
 
-/** What the search found takes precedence over spec.bootstrap.restore, which is not read until the search succeeds. */
-const startsFromBackups = ({ quorum }: ObservedCluster): boolean => {
-  const { spec, status: { clusterID, backupSearch: search } = {} } = ifKnown(quorum) ?? {};
-  const usesSource =
-    spec?.restore !== undefined && search !== undefined && (search.source ?? search.reason) === undefined;
-  return clusterID === undefined && (search?.source !== undefined || (spec?.backup !== undefined && !usesSource));
-};
-
-const restoreRemedy = ({ cause = '', purpose, command }: RestoreRemark, about: Subject, kubectl: Kubectl): Remedy => ({
+const restoreRemedy = (
+  { cause = '', cancels, purpose, command }: RestoreRemark,
+  about: Situation,
+  kubectl: Kubectl,
+): Remedy => ({
   actions: [
     ...(hasTrait(cause, 'backupGone') ? takeSnapshot(about, kubectl) : []),
     ...(cause === ('AuthCredentialsRejected' satisfies Reason) ? resetRootPassword(about, kubectl) : []),
-    { purpose, command: kubectl(command) },
+    { id: cancels ? 'cancelRestore' : 'inspect', purpose, command: kubectl(command) },
   ],
 });
 
@@ -208,36 +205,20 @@ const backupRemarks = (observed: ObservedCluster, { waitsFor }: ClusterStatus): 
   return unique(causes, ({ reason }) => reason).filter(({ reason }) => reason !== waitsFor?.reason);
 };
 
+const isWait = ({ id }: Suggestion): boolean => id === 'wait';
+
+const withoutWaiting = (remedy: Remedy): Remedy => ({
+  ...remedy,
+  actions: remedy.actions.filter((action) => !isWait(action)),
+});
+
+/** The cluster's remedy and those of its members, with the one for the cause first. */
 const collectRemedies = (
-  observed: ObservedCluster,
-  status: ClusterStatus,
+  { waitsFor, members = [] }: ClusterStatus,
   troubles: readonly MemberProblem[],
+  about: Situation,
   kubectl: Kubectl,
 ): Remedy[] => {
-  const { name, state, serving, version, wantedVersion, waitsFor, members = [] } = status;
-  // During an upgrade the status lists both versions, as in 3.5.35-3.6.16.
-  const formerVersion = version === wantedVersion || version?.includes('-') ? undefined : version;
-  const lost = troubles.filter(({ reason }) => hasTrait(reason, 'dataLost')).length;
-  // A member that was already being replaced has no problem of its own, so the others can be fewer than a majority.
-  const mostLostData = lost * 2 > members.length || (lost > 0 && lost === troubles.length);
-  const about = {
-    cluster: name,
-    state,
-    serving,
-    formerVersion,
-    mostLostData,
-    isOnlyMember: members.length === 1,
-    volumeSize: ifKnown(observed.etcdCluster)?.spec.storage?.size,
-    smallestVolumeSize: ifKnown(observed.etcdCluster)?.status?.smallestVolumeSize,
-    takenNames: ifKnown(observed.etcdCluster)?.status?.takenNames,
-    previousVolumes: ifKnown(observed.quorum)?.status?.previousVolumes,
-    isBootstrapped: status.clusterID !== undefined,
-    isBootstrapRestore: status.clusterID === undefined && ifKnown(observed.quorum)?.spec.restore !== undefined,
-    startsFromBackups: startsFromBackups(observed),
-    isComparingVolumes: isComparingVolumes(observed),
-    hasArchive: observedArchive(observed) !== undefined && !isArchiveSuspended(observed),
-    hasLostBackups: observedArchive(observed)?.lastLossTime !== undefined,
-  };
   const memberRemedy = (memberProblem: MemberProblem): Remedy =>
     remedyFor(memberProblem.reason, { ...about, ...memberProblem }, kubectl);
   // If the condition only summarizes the members' problems, suggest commands for those members.
@@ -248,32 +229,56 @@ const collectRemedies = (
   const subject = { ...about, ...affected, details: { ...affected?.details, ...waitsFor.details } };
   const clusterRemedy = remedyFor(waitsFor.reason, subject, kubectl);
   const others = troubles.filter(({ reason }) => reason !== waitsFor.reason);
-  // The condition may still report a rollout that a member's problem is blocking, in which case waiting does not help.
-  const isStopped = waitsFor.reason === 'RollingOut' && others.some(({ reason }) => reason !== 'NotReported');
-  const actions = clusterRemedy.actions.filter(({ purpose }) => !isStopped || purpose !== WATCH_PURPOSE);
-  return [{ ...clusterRemedy, actions }, ...others.map(memberRemedy)];
+
+  // A condition that waits for members, or for their quorum, is only the symptom of one that cannot start.
+  const isSymptom = clusterRemedy.actions.some(isWait) || waitsFor.reason === ('QuorumLost' satisfies Reason);
+  const cannotStart = (problem: MemberProblem): boolean =>
+    members.some(({ name, serving }) => name === problem.member && !serving) &&
+    !isUnreachable(problem) &&
+    !hasTrait(problem.reason, 'dataLost') &&
+    !memberRemedy(problem).actions.every(isWait);
+  const causes = isSymptom ? others.filter(cannotStart) : [];
+  // A rollout waits for every member, whatever its problem.
+  const isStopped =
+    causes.length > 0 || (waitsFor.reason === 'RollingOut' && others.some(({ reason }) => reason !== 'NotReported'));
+  return [
+    ...causes.map(memberRemedy),
+    isStopped ? withoutWaiting(clusterRemedy) : clusterRemedy,
+    ...others.filter((problem) => !causes.includes(problem)).map(memberRemedy),
+  ];
 };
 
 /** Nothing resolves automatically while the cluster is suspended. */
 const withSuspension = (
-  { name, serving, suspended }: ClusterStatus,
+  { suspended }: ClusterStatus,
   remedies: Remedy[],
+  about: Situation,
   kubectl: Kubectl,
-): Remedy[] => {
-  if (suspended !== true) return remedies;
-  const resume = remedyFor('ClusterSuspended', { cluster: name, serving }, kubectl);
-  const isUseful = ({ command }: Action): boolean => command !== kubectl(`etcd status ${name} --watch`);
-  return [resume, ...remedies.map((remedy) => ({ ...remedy, actions: remedy.actions.filter(isUseful) }))];
-};
+): Remedy[] =>
+  suspended === true ? [remedyFor('ClusterSuspended', about, kubectl), ...remedies.map(withoutWaiting)] : remedies;
 
 /** A move is only suggested for an otherwise healthy cluster, and spares the leader. */
-const placementRemedies = ({ name, state, placement, members = [] }: ClusterStatus, kubectl: Kubectl): Remedy[] => {
+const placementRemedies = (
+  { state, placement, members = [] }: ClusterStatus,
+  about: Situation,
+  kubectl: Kubectl,
+): Remedy[] => {
   if (state !== 'Healthy' || placement?.healthy !== false) return [];
   const member = members.findLast(
     (candidate) => candidate.role === 'Voter' && placement.details?.members?.includes(candidate.name),
   );
-  return [remedyFor(placement.reason, { cluster: name, serving: true, member: member?.name }, kubectl)];
+  return [remedyFor(placement.reason, { ...about, member: member?.name }, kubectl)];
 };
+
+/** Leaves out repetitions and the least important actions, but never the way out of a quorum loss. */
+const selectActions = (remedies: readonly Remedy[], about: Situation): Suggestion[] =>
+  unique(
+    remedies.flatMap(({ actions }) => actions),
+    // Several fields may need an edit, and one must not hide another.
+    ({ command, purpose, editsSpec }) => (editsSpec === true ? purpose : command),
+  )
+    .filter(({ id }, index) => index < MAX_ACTIONS || id === 'saveSurvivor' || id === 'recover')
+    .map((action) => withWarning(action, about));
 
 export const buildExplanation = (
   observed: ObservedCluster,
@@ -286,7 +291,7 @@ export const buildExplanation = (
   const etcdCluster = ifKnown(observed.etcdCluster);
   const decision = ifKnown(observed.quorum)?.status?.decision;
   const operatorProblem = runtimeProblem(observed.now, ifKnown(causes.runtimeSeenAt));
-  const about = { cluster: name, serving: status.serving };
+  const about = describeSituation(observed, status, troubles);
   const unreadyUsers = status.users?.filter(({ ready }) => !ready) ?? [];
   const aboutBackups = backupRemarks(observed, status);
   const aboutRestores = restoreRemarks(observed);
@@ -301,13 +306,20 @@ export const buildExplanation = (
     ...restoreRemedies('Restoring'),
     ...withSuspension(
       status,
-      withPolicyRemedy(etcdCluster, waitsFor, collectRemedies(observed, status, troubles, kubectl), kubectl),
+      withPolicyRemedy(
+        etcdCluster,
+        [waitsFor, ...troubles],
+        collectRemedies(status, troubles, about, kubectl),
+        about,
+        kubectl,
+      ),
+      about,
       kubectl,
     ),
     // These come after the cluster's own remedy, which several of them would otherwise push out of the list.
     ...restoreRemedies('RestoreFailed'),
     ...unreadyUsers.slice(0, MAX_EXPLAINED_USERS).map((user) => userRemedy(user, kubectl)),
-    ...placementRemedies(status, kubectl),
+    ...placementRemedies(status, about, kubectl),
     ...[...warnings, ...aboutBackups].map(({ reason }) => remedyFor(reason, about, kubectl)),
   ];
   const consents = recoveryOptions(waitsFor?.details);
@@ -333,11 +345,7 @@ export const buildExplanation = (
     troubles,
     ...(unreadyUsers.length === 0 ? {} : { unreadyUsers }),
     remarks: [...status.remarks, ...unmentionedWarnings({ warnings }, status.remarks), ...aboutBackups],
-    actions: unique(
-      remedies.flatMap(({ actions }) => actions),
-      // Several fields may need an edit, and one must not hide another.
-      ({ command, purpose }) => (command === kubectl(`edit etcdcluster ${name}`) ? purpose : command),
-    ).slice(0, MAX_ACTIONS),
+    actions: selectActions(remedies, about),
     consents,
     unheard: membersToWaitFor(observed, troubles, consents),
     ...omitUndefined({ keptBy: etcdCluster === undefined ? undefined : detectGitOpsTool(etcdCluster.metadata) }),

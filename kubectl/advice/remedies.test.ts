@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { describeReason, remedyFor } from './advice.ts';
 import { REMEDIES } from './remedies.ts';
+import type { Situation } from './situation.ts';
 
 const kubectl = (rest: string): string => `kubectl ${rest}`;
 const subject = {
@@ -62,7 +63,7 @@ describe('the advice for a reason', () => {
       remedyFor(reason, subject, kubectl).actions.map(({ command }) => command),
     );
     assert.deepEqual(
-      commands.filter((command) => /\b(delete|patch|scale|drain|exec)\b/.test(command)),
+      commands.filter((command) => /\b(delete|scale|drain|exec)\b/.test(command)),
       ['kubectl delete node n2'],
     );
     const { actions } = remedyFor('NodeLost', { ...subject, serving: false }, kubectl);
@@ -70,6 +71,29 @@ describe('the advice for a reason', () => {
       actions.map(({ command }) => command),
       ['kubectl describe node n2'],
     );
+  });
+
+  it('changes nothing with a command that it offers as an inspection', () => {
+    const READS =
+      /^kubectl (get|describe|logs|events|etcd (status|policy|space|timeline|history|ui|snapshot list|ctl demo -- )|etcd restore demo$)/;
+    for (const reason of Object.keys(REMEDIES))
+      for (const { id, command } of remedyFor(reason, { ...subject, hasArchive: true }, kubectl).actions)
+        if (id === 'inspect') assert.match(command, READS);
+  });
+
+  it('secures the peers without touching the TLS of clients', () => {
+    const commandFor = (clientTls: Situation['clientTls']) =>
+      remedyFor('PeersUnprotected', { ...subject, clientTls }, kubectl).actions[0]?.command.replace(/.* -p /, '');
+    assert.equal(commandFor('nowhere'), `'{"spec":{"tls":{"managed":true,"plaintextClients":true}}}'`);
+    assert.equal(commandFor('spec'), `'{"spec":{"tls":{"managed":true}}}'`);
+    for (const source of ['policy', undefined] as const)
+      assert.equal(commandFor(source), 'kubectl edit etcdcluster demo');
+  });
+
+  it('mentions cert-manager only if the cluster may use it', () => {
+    const mentions = (usesCertManager?: boolean): boolean =>
+      /cert-manager/.test(JSON.stringify(remedyFor('SecretMissing', { ...subject, usesCertManager }, kubectl).actions));
+    assert.deepEqual([true, undefined, false].map(mentions), [true, true, false]);
   });
 
   it('offers to revert to the running version if an image cannot be pulled', () => {

@@ -10,9 +10,9 @@ import { ARCHIVE_GUIDE } from '../cluster/archive.ts';
 import {
   type ActionBuilder,
   bringNodesBack,
-  checkCertManager,
   checkOperator,
   combine,
+  continueTakeover,
   correctChange,
   describeDefrags,
   describePod,
@@ -20,21 +20,24 @@ import {
   diagnoseUnresponsive,
   editField,
   findPodPatch,
+  fix,
   fixImage,
   freeNames,
   handleLostNode,
+  inspect,
   listNodes,
   listSnapshots,
   listStorageClasses,
   makeSchedulable,
   moveMember,
+  patchSpec,
+  raiseMemory,
+  regainQuorum,
   retryMember,
   showEtcdLogs,
   showPolicies,
-  showSecretRefs,
   startRecovery,
   unlessUnselected,
-  waitForQuorum,
   watch,
 } from './actions.ts';
 import {
@@ -69,6 +72,15 @@ import {
   waitForRepair,
   watchOrChooseOtherData,
 } from './data-actions.ts';
+import {
+  checkCertManager,
+  decideAboutAuth,
+  describeCertificates,
+  encryptClients,
+  installCertManager,
+  protectPeers,
+  showSecretRefs,
+} from './security-actions.ts';
 
 const ARCHIVE = 'docs/runbooks/archive-unhealthy.md';
 const SCALING = 'docs/guides/scaling-and-updates.md';
@@ -89,7 +101,7 @@ const UNEXPECTED_MEMBERS = 'docs/runbooks/unexpected-members.md';
 const USERS = 'docs/guides/users.md';
 const UPGRADES = 'docs/guides/upgrading-etcd.md';
 
-const FIELD = 'the field named in the message';
+const correctNamedField = editField('correctField', 'the field named in the message');
 
 export type RemedyDefinition = { readonly suggest: ActionBuilder; readonly page?: string };
 
@@ -101,13 +113,16 @@ const resumeRepairs: ActionBuilder = (subject, kubectl) => {
     case 'SpaceExhausted':
     case 'SpaceFragmented':
       return combine(
-        retryMember('after raising the quota or freeing space as below, allow another defragmentation'),
+        retryMember(
+          'resumeRepairs',
+          'after raising the quota or freeing space as below, allow another defragmentation',
+        ),
         freeUpSpace,
       )(subject, kubectl);
     case 'CorruptAlarm':
       return combine(
         showPastRepairs,
-        retryMember('after finding out why the alarm recurs, allow the operator to disarm it again'),
+        retryMember('resumeRepairs', 'after finding out why the alarm recurs, allow the operator to disarm it again'),
       )(subject, kubectl);
     default:
       return combine(
@@ -115,6 +130,7 @@ const resumeRepairs: ActionBuilder = (subject, kubectl) => {
         describeVolume,
         cordonNode,
         retryMember(
+          'resumeRepairs',
           'after fixing the disk, node or StorageClass that causes this, allow another repair, which discards this volume',
         ),
       )(subject, kubectl);
@@ -134,7 +150,7 @@ const GROUPS = [
       'SecretNotLabelled',
       'UsersNotIsolated',
     ],
-    suggest: (_subject, kubectl) => [{ purpose: 'list the EtcdUsers', command: kubectl('get etcdusers -o wide') }],
+    suggest: (_subject, kubectl) => [inspect('list the EtcdUsers', kubectl('get etcdusers -o wide'))],
     page: USERS,
   },
   // A change is in progress.
@@ -206,23 +222,20 @@ const GROUPS = [
   {
     reasons: ['CrossplaneUnresponsive'],
     suggest: (_, kubectl) => [
-      { purpose: 'check that Crossplane is running', command: kubectl('get pods -A -l app=crossplane', null) },
+      inspect('check that Crossplane is running', kubectl('get pods -A -l app=crossplane', null)),
     ],
     page: 'docs/runbooks/operator-down.md#crossplane-is-not-updating-clusters',
   },
   {
     reasons: ['RolloutQueued'],
     suggest: (_, kubectl) => [
-      {
-        purpose: 'list the clusters that are rolling out',
-        command: kubectl(`get etcdquorums -A -l ${LABELS.rollingOut}`, null),
-      },
+      inspect('list the clusters that are rolling out', kubectl(`get etcdquorums -A -l ${LABELS.rollingOut}`, null)),
     ],
     page: 'docs/runbooks/change-stuck.md#rollouts-are-queued',
   },
   {
     reasons: ['RestartDeferred'],
-    suggest: (_, kubectl) => [{ purpose: 'check the nodes', command: kubectl('get nodes', null) }],
+    suggest: (_, kubectl) => [inspect('check the nodes', kubectl('get nodes', null))],
     page: 'docs/runbooks/change-stuck.md#a-restart-is-deferred',
   },
   {
@@ -238,71 +251,88 @@ const GROUPS = [
 
   // The spec requests something that cannot be done.
   { reasons: ['RolloutFailed'], suggest: correctChange, page: `${SCALING}#when-a-change-fails` },
-  { reasons: ['RolloutHeld', 'ClusterPaused'], suggest: editField('replicas') },
+  {
+    reasons: ['RolloutHeld'],
+    suggest: patchSpec('addMembers', 'add members, so that a restart loses no data', { replicas: 3 }),
+  },
+  { reasons: ['ClusterPaused'], suggest: editField('unpause', 'replicas', 'to start the members again, raise') },
   {
     reasons: ['ClusterSuspended'],
-    suggest: editField('spec.suspend', 'when the maintenance is finished, remove'),
+    suggest: editField('resume', 'spec.suspend', 'when the maintenance is finished, remove'),
     page: 'docs/runbooks/README.md#resume-a-suspended-cluster',
   },
-  { reasons: ['UpgradeRefused'], suggest: editField('version'), page: `${UPGRADES}#allowed-version-changes` },
+  {
+    reasons: ['UpgradeRefused'],
+    suggest: editField('correctVersion', 'version'),
+    page: `${UPGRADES}#allowed-version-changes`,
+  },
   {
     reasons: ['VersionUnsupported'],
-    suggest: combine(showRunningVersion, editField('that version', 'set')),
+    suggest: combine(showRunningVersion, editField('correctVersion', 'that version', 'set')),
     page: `${PODS}#the-etcd-version-is-older-than-the-data`,
   },
-  { reasons: ['SnapshotTooNew'], suggest: editField('version') },
-  { reasons: ['StorageKept'], suggest: editField('spec.storage'), page: SCALING },
-  { reasons: ['OptionsRefused'], suggest: editField('spec.options'), page: `${PODS}#etcd-rejects-its-configuration` },
-  { reasons: ['Unrenderable', 'TooLarge'], suggest: editField(FIELD) },
-  { reasons: ['ReturnRefused'], suggest: editField(FIELD), page: DELETION },
+  { reasons: ['SnapshotTooNew'], suggest: editField('correctVersion', 'version') },
+  { reasons: ['StorageKept'], suggest: editField('correctField', 'spec.storage'), page: SCALING },
+  {
+    reasons: ['OptionsRefused'],
+    suggest: editField('correctField', 'spec.options'),
+    page: `${PODS}#etcd-rejects-its-configuration`,
+  },
+  { reasons: ['Unrenderable', 'TooLarge'], suggest: correctNamedField },
+  { reasons: ['ReturnRefused'], suggest: correctNamedField, page: DELETION },
   {
     reasons: ['VolumesRetained'],
     suggest: (_, kubectl) => [
-      {
-        purpose: 'to get the data back, apply the same EtcdCluster again',
-        command: kubectl('apply -f ETCDCLUSTER.yaml'),
-      },
+      fix('reapply', 'to get the data back, apply the same EtcdCluster again', kubectl('apply -f ETCDCLUSTER.yaml')),
     ],
     page: DELETION,
   },
+  { reasons: ['NamesRefused', 'IssuerShared'], suggest: correctNamedField, page: TLS },
   {
-    reasons: ['TlsRemovalRefused', 'NamesRefused', 'IssuerShared', 'PeersUnprotected', 'PasswordsInPlaintext'],
-    suggest: editField(FIELD),
-    page: TLS,
+    reasons: ['TlsRemovalRefused'],
+    suggest: editField('restoreTls', 'spec.tls as the members run it', 'make the edit that the message names, or set'),
+    page: `${TLS}#changing-tls-settings`,
   },
-  { reasons: ['ExternalServiceRefused', 'ExternalClientsNotAllowed'], suggest: editField(FIELD), page: EXTERNAL },
+  { reasons: ['PeersUnprotected'], suggest: protectPeers, page: `${TLS}#tls-for-peers-only` },
+  {
+    reasons: ['PasswordsInPlaintext'],
+    suggest: combine(protectPeers, encryptClients),
+    page: `${TLS}#passwords-without-tls`,
+  },
+  { reasons: ['ExternalServiceRefused', 'ExternalClientsNotAllowed'], suggest: correctNamedField, page: EXTERNAL },
   { reasons: ['ExternalServiceClosed'], suggest: watch, page: EXTERNAL },
   { reasons: ['ExternalNameMissing'], suggest: showSecretRefs, page: EXTERNAL },
   {
     reasons: ['ExternalServicePending', 'ExternalServiceRejected'],
     suggest: (_, kubectl) => [
-      { purpose: 'see what Kubernetes reports about the Service', command: kubectl('events --types=Warning') },
+      inspect('see what Kubernetes reports about the Service', kubectl('events --types=Warning')),
     ],
     page: EXTERNAL,
   },
   {
     reasons: ['ObjectRefused'],
     suggest: (subject, kubectl) => [
-      { purpose: "read the API server's error", command: kubectl('events --types=Warning') },
-      ...editField('it', 'if the message names a field, correct')(subject, kubectl),
-      { purpose: 'if it names a quota, check what is exhausted', command: kubectl('describe resourcequotas') },
+      inspect("read the API server's error", kubectl('events --types=Warning')),
+      ...editField('correctField', 'it', 'if the message names a field, correct')(subject, kubectl),
+      inspect('if it names a quota, check what is exhausted', kubectl('describe resourcequotas')),
     ],
     page: 'docs/runbooks/change-stuck.md#an-object-is-refused-or-does-not-work',
   },
   {
     reasons: ['ScheduleInvalid'],
-    suggest: editField('the schedule or time zone'),
+    suggest: editField('correctField', 'the schedule or time zone'),
     page: 'docs/runbooks/change-stuck.md#an-object-is-refused-or-does-not-work',
   },
-  { reasons: ['PolicyRefused'], suggest: combine(editField(FIELD), showPolicies), page: POLICY },
+  { reasons: ['PolicyRefused'], suggest: combine(correctNamedField, showPolicies), page: POLICY },
   { reasons: ['PolicyViolated', 'PolicyBroken', 'PolicyMissing'], suggest: showPolicies, page: POLICY },
   {
     reasons: ['Orphaned'],
     suggest: (_, kubectl) => [
-      {
-        purpose: 'to have the operator manage the cluster again, apply its EtcdCluster',
-        command: kubectl('apply -f ETCDCLUSTER.yaml'),
-      },
+      fix(
+        'reapply',
+        'to have the operator manage the cluster again, apply its EtcdCluster',
+        kubectl('apply -f ETCDCLUSTER.yaml'),
+      ),
     ],
   },
 
@@ -322,12 +352,13 @@ const GROUPS = [
   {
     reasons: ['PodRefused'],
     suggest: (subject, kubectl) => [
-      ...editField('it', 'if the message names a label, an annotation, a limit or another setting, correct or add')(
-        subject,
-        kubectl,
-      ),
-      { purpose: 'if it names a quota, check what is exhausted', command: kubectl('describe resourcequotas') },
-      { purpose: "if it names a limit, check the namespace's LimitRanges", command: kubectl('describe limitranges') },
+      ...editField(
+        'correctField',
+        'it',
+        'if the message names a label, an annotation, a limit or another setting, correct or add',
+      )(subject, kubectl),
+      inspect('if it names a quota, check what is exhausted', kubectl('describe resourcequotas')),
+      inspect("if it names a limit, check the namespace's LimitRanges", kubectl('describe limitranges')),
     ],
     page: `${PODS}#the-pod-is-refused`,
   },
@@ -355,11 +386,11 @@ const GROUPS = [
   },
   { reasons: ['RepairDelayed'], suggest: describePod, page: DATA },
   { reasons: ['ForeignMembers'], suggest: inspectForeignObjects, page: UNEXPECTED_MEMBERS },
-  { reasons: ['TakeoverBlocked', 'TakeoverConsent'], suggest: editField('takeover'), page: 'docs/guides/migration.md' },
+  { reasons: ['TakeoverBlocked', 'TakeoverConsent'], suggest: continueTakeover, page: 'docs/guides/migration.md' },
   {
     reasons: ['StatefulSetScaledUp'],
     suggest: (_subject, kubectl) => [
-      { purpose: 'check what manages the StatefulSet', command: kubectl('get statefulsets --show-labels') },
+      inspect('check what manages the StatefulSet', kubectl('get statefulsets --show-labels')),
     ],
     page: 'docs/guides/adoption.md',
   },
@@ -367,17 +398,14 @@ const GROUPS = [
   {
     reasons: ['BudgetTaken'],
     suggest: ({ cluster }, kubectl) => [
-      {
-        purpose: 'check who owns the PodDisruptionBudget',
-        command: kubectl(`get poddisruptionbudget ${cluster} -o yaml`),
-      },
+      inspect('check who owns the PodDisruptionBudget', kubectl(`get poddisruptionbudget ${cluster} -o yaml`)),
     ],
   },
 
   // etcd
   {
     reasons: ['OutOfMemory'],
-    suggest: editField('resources.limits.memory', 'raise'),
+    suggest: raiseMemory,
     page: `${PODS}#etcd-runs-out-of-memory`,
   },
   { reasons: ['VolumeFull'], suggest: combine(expandVolume, listStorageClasses), page: `${SPACE}#the-volume-is-full` },
@@ -389,13 +417,13 @@ const GROUPS = [
   },
   {
     reasons: ['MemoryLow'],
-    suggest: editField('the memory in spec.resources', 'raise'),
+    suggest: editField('raiseMemory', 'the memory in spec.resources', 'raise'),
     page: `${SCALING}#changing-cpu-and-memory`,
   },
   { reasons: ['CrashLooping'], suggest: showEtcdLogs(' --previous'), page: PODS },
   {
     reasons: ['HistoryGrowing'],
-    suggest: editField('options.autoCompactionRetention', 'set or lower'),
+    suggest: editField('enableCompaction', 'options.autoCompactionRetention', 'set or lower'),
     page: `${SPACE}#history-is-not-compacted`,
   },
   { reasons: ['SpaceLow'], suggest: combine(checkGrowth, expandVolume, freeUpSpace), page: `${SPACE}#keep-it-small` },
@@ -405,7 +433,7 @@ const GROUPS = [
     suggest: combine(
       describeVolume,
       replaceRejectedMember,
-      retryMember('only if disks were mixed up and you have corrected that, retry the member'),
+      retryMember('retryMember', 'only if disks were mixed up and you have corrected that, retry the member'),
       recoverFromSnapshot,
     ),
     page: DATA,
@@ -419,15 +447,15 @@ const GROUPS = [
   // Quorum is lost. The condition lists the recovery options, and the runbook explains what they lose.
   {
     reasons: ['QuorumLost'],
-    suggest: unlessUnselected(combine(waitForQuorum, bringNodesBack, startRecovery)),
+    suggest: unlessUnselected(regainQuorum),
     page: QUORUM_LOSS,
   },
   {
     reasons: ['RecoveryBlocked'],
-    suggest: combine(waitForQuorum, bringNodesBack, startRecovery),
+    suggest: regainQuorum,
     page: RECOVERY_STUCK,
   },
-  { reasons: ['VolumeCopied'], suggest: startRecovery, page: `${QUORUM_LOSS}#volumes-copied-from-another-namespace` },
+  { reasons: ['VolumeCopied'], suggest: startRecovery, page: 'docs/runbooks/copied-namespace.md' },
   { reasons: ['AllDataLost'], suggest: combine(listSnapshots, startRecovery), page: QUORUM_LOSS },
   {
     reasons: ['SeedingFailed'],
@@ -437,7 +465,7 @@ const GROUPS = [
   { reasons: ['Recovering'], suggest: watch, page: QUORUM_LOSS },
   {
     reasons: ['RecoveryRefused'],
-    suggest: editField('or remove spec.recovery'),
+    suggest: editField('correctRecovery', 'or remove spec.recovery'),
     page: `${RECOVERY_STUCK}#the-recovery-is-refused`,
   },
 
@@ -467,7 +495,7 @@ const GROUPS = [
   { reasons: ['ArchiveOpen'], suggest: closeOriginal, page: `${DISASTER}#a-cluster-waits-before-it-starts` },
   {
     reasons: ['ScheduleSuspended'],
-    suggest: editField('spec.backup.suspend', 'to resume backups, remove'),
+    suggest: editField('resumeBackups', 'spec.backup.suspend', 'to resume backups, remove'),
     page: SNAPSHOTS,
   },
   {
@@ -518,7 +546,7 @@ const GROUPS = [
       'SnapshotKeyUnusable',
     ],
     suggest: unlessStartingFromBackups(
-      combine(listSnapshots, editField('the snapshot to restore, if it is specified')),
+      combine(listSnapshots, editField('correctSource', 'the snapshot to restore, if it is specified')),
     ),
     page: SNAPSHOTS,
   },
@@ -530,7 +558,7 @@ const GROUPS = [
   {
     reasons: ['ArchiveDiverged'],
     suggest: combine(
-      editField('the key or subPath of spec.backup.destination', 'to start a new archive, change'),
+      editField('startNewArchive', 'the key or subPath of spec.backup.destination', 'to start a new archive, change'),
       takeSnapshot,
     ),
     page: ARCHIVE,
@@ -564,7 +592,8 @@ const GROUPS = [
   },
   { reasons: ['SecretMissing'], suggest: combine(showSecretRefs, checkCertManager), page: ROTATION },
   { reasons: ['ServerCertificateIsRoot'], suggest: showSecretRefs, page: TLS },
-  { reasons: ['CertificateNotIssued', 'CertManagerNotInstalled'], suggest: checkCertManager, page: TLS },
+  { reasons: ['CertificateNotIssued'], suggest: describeCertificates, page: TLS },
+  { reasons: ['CertManagerNotInstalled'], suggest: installCertManager, page: TLS },
   {
     reasons: [
       'CertificateUnreadable',
@@ -593,7 +622,7 @@ const GROUPS = [
   { reasons: ['AuthNotEnforced', 'TLSNotEnforced'], suggest: combine(watch, showSecretRefs), page: ROTATION },
   { reasons: ['SecretUnread'], suggest: combine(showSecretRefs, checkOperator), page: ROTATION },
   { reasons: ['UserSecretsOutdated'], suggest: watch, page: ROTATION },
-  { reasons: ['AuthRequiredNotConfigured'], suggest: editField('spec.auth'), page: ROTATION },
+  { reasons: ['AuthRequiredNotConfigured'], suggest: decideAboutAuth, page: ROTATION },
 ] as const satisfies readonly Group[];
 
 type Grouped = (typeof GROUPS)[number]['reasons'][number];

@@ -7,7 +7,7 @@ import { hasTrait } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { pluralize } from '../../api/util/pluralize.ts';
-import { adoptedMembers } from './adopted.ts';
+import { adoptedMembers, isMigrationPreparing } from './adopted.ts';
 import { crossplaneDetails, type Details, quorumDetails } from './details.ts';
 import { conditionsNeedingUser } from './needs-user.ts';
 
@@ -315,12 +315,16 @@ const stalledCause = ({ etcdCluster, quorum }: HealthInput, conditions: Conditio
   return causeOf(isLost && available.message !== stalled.message && !isRefusal ? available : stalled);
 };
 
+const TAKEOVER_REASONS: readonly string[] = ['TakeoverConsent', 'TakeoverBlocked'] satisfies Reason[];
+
 const assess = (input: HealthInput, conditions: Conditions, serving: boolean | undefined): Assessment => {
   const { etcdCluster, quorum } = input;
   const stalled = conditions.get('Stalled');
   const progressing = conditions.get('Progressing');
   const available = conditions.get('Available');
   if (isDeleted(input, conditions)) return { state: 'Deleting', summary: 'is being deleted' };
+  if (stalled?.status === 'True' && TAKEOVER_REASONS.includes(stalled.reason) && isMigrationPreparing(etcdCluster))
+    return { state: 'Changing', summary: 'is being prepared by kubectl etcd migrate', cause: causeOf(stalled) };
   if (stalled?.status === 'True') {
     const cause = stalledCause(input, conditions, stalled);
     // During a recovery, Stalled may still report an earlier member failure, which needs no action.
@@ -387,7 +391,8 @@ export const evaluateHealth = (input: HealthInput): ClusterHealth => {
   const { state, summary, cause } = assessment;
   const problems = findProblems(conditions, assessment);
   const warnings = problems.filter(({ reason }) => reason !== cause?.reason);
-  const needsUser = state !== 'Deleting' && (conditions.get('Stalled')?.status === 'True' || problems.length > 0);
+  const isStalled = conditions.get('Stalled')?.status === 'True' && state !== 'Changing';
+  const needsUser = state !== 'Deleting' && (isStalled || problems.length > 0);
   return {
     state,
     serving,

@@ -12,6 +12,8 @@ export type RestoreRemark = {
   readonly remark: Cause;
   /** The reason of the EtcdRestore's own condition. */
   readonly cause: string | undefined;
+  /** Whether the command cancels the restore. Otherwise it changes nothing. */
+  readonly cancels: boolean;
   readonly purpose: string;
   /** The arguments for kubectl. */
   readonly command: string;
@@ -34,6 +36,7 @@ export const restoreRemarks = ({ restores, now }: ObservedCluster): RestoreRemar
               message: `EtcdRestore "${name}" ${what}: ${conditions[0]?.message ?? 'it has not started'}`,
             },
             cause: conditions[0]?.reason,
+            cancels: reason === 'Restoring',
             purpose,
             command,
           },

@@ -74,12 +74,14 @@ export const notShownText = (page: Page, notShown: readonly NotShown[]): string[
 };
 
 /** The recorded phase lags: it is updated only once a new member serves, and shortly after a member stops. */
-export const memberStateLabel = ({ phase, pod }: MemberStatus): string => {
+export const memberStateLabel = ({ phase, pod, survivor }: MemberStatus): string => {
+  if (survivor === true) return 'running, no quorum';
   if (phase === 'Voter') return 'not serving';
   return phase === 'Pending' && pod !== undefined ? 'starting' : phase.toLowerCase();
 };
 
-export const memberLabel = ({ name, adopted }: MemberStatus): string => (adopted === true ? `${name} (adopted)` : name);
+export const memberLabel = ({ name, adopted, standIn }: MemberStatus): string =>
+  adopted === true ? `${name} (adopted)` : standIn === true ? `${name} (stand-in)` : name;
 
 /** A risk is shown as a remark instead. The condition assumes that all voters work, so it is omitted while one is down. */
 export const placementSummary = ({ placement, state }: ClusterStatus): string | undefined =>
@@ -127,11 +129,11 @@ const changeText = (page: Page, { change }: ClusterStatus, now: number): string[
 
 const backupText = (page: Page, { backup, waitsFor }: ClusterStatus, now: number): string[] => {
   if (backup === undefined) return [];
-  const { lastSnapshot, lastSuccessfulTime, provenTime, problem } = backup;
+  const { lastSnapshot, lastSuccessfulTime, provenTime, encrypted, problem } = backup;
   const taken = ago(now, lastSuccessfulTime);
   const proven = ago(now, provenTime);
   const last = taken === undefined ? 'no usable snapshot' : `last usable snapshot ${taken}`;
-  const name = lastSnapshot === undefined ? '' : ` (${lastSnapshot})`;
+  const name = lastSnapshot === undefined ? '' : ` (${lastSnapshot}${encrypted === true ? ', encrypted' : ''})`;
   const proof =
     taken === undefined ? '' : proven === undefined ? ', no restore test' : `, restore test passed ${proven}`;
   const isAlreadyShown = problem === undefined || problem.message === waitsFor?.message;

@@ -154,6 +154,13 @@ describe('the last usable snapshot', () => {
     const none = buildStatus({ ...observed, snapshots: known([snapshot('damaged', 3, 'Failed')]) });
     assert.match(statusText(page, none, 'x'), /no usable snapshot/);
   });
+
+  it('says whether it is encrypted', async () => {
+    const sealed = snapshot('sealed', 1);
+    sealed.spec.destination.encryption = { keySecretRef: { name: 'keys' } };
+    const status = buildStatus({ ...(await loadGoldenCase('settled')), snapshots: known([sealed]) });
+    assert.match(statusText(page, status, 'x'), /\(sealed, encrypted\)/);
+  });
 });
 
 describe('a resource that the user cannot read', () => {

@@ -8,7 +8,7 @@ import type { ArchiveStatus } from '../../api/backup/archive.ts';
 import type { ConditionType } from '../../api/conditions.ts';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
-import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import type { EtcdQuorum, EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshot } from '../../api/generated/etcdsnapshot.gen.ts';
 import { LABELS, parseOrdinal } from '../../api/names.ts';
 import { hasTrait } from '../../api/reason-traits.ts';
@@ -46,6 +46,10 @@ export type MemberStatus = {
   readonly serving: boolean;
   /** Set for a member in the StatefulSet of a takeover. It has no EtcdMember, and `name` is that of its Pod. */
   readonly adopted?: true;
+  /** Set for the extra member that votes while another one is replaced. */
+  readonly standIn?: true;
+  /** Set during a quorum loss if its etcd runs and has data. */
+  readonly survivor?: true;
   readonly version?: string;
   readonly problem?: Cause;
 };
@@ -56,6 +60,8 @@ export type Backup = {
   readonly lastSuccessfulTime?: string;
   /** When this snapshot last passed a restore test. */
   readonly provenTime?: string;
+  /** Whether this snapshot is encrypted. */
+  readonly encrypted?: boolean;
   readonly problem?: Cause;
 };
 
@@ -131,6 +137,7 @@ const buildMemberStatus = (
   member: EtcdMember,
   pods: readonly Pod[] | undefined,
   leader: string | undefined,
+  { surge, survivors = [] }: Partial<EtcdQuorumStatus> = {},
 ): MemberStatus => {
   const name = member.metadata.name ?? '';
   const { phase = 'Pending', version, isVoter } = member.status ?? {};
@@ -152,6 +159,8 @@ const buildMemberStatus = (
     phase,
     serving: isRecorded && !isContradicted,
     ...omitUndefined({ node: pod?.spec?.nodeName, pod: podName, version, problem }),
+    ...(surge?.standIn === name && { standIn: true }),
+    ...(survivors.some((entry) => entry.member === name && entry.source !== 'volume') && { survivor: true }),
   };
 };
 
@@ -207,7 +216,7 @@ const listMembers = (observed: ObservedCluster): readonly MemberStatus[] | undef
   const commonVersion = version?.includes('-') ? undefined : version;
   return [
     ...slots
-      .map((member) => buildMemberStatus(member, pods, isLeaderAdopted ? undefined : leader))
+      .map((member) => buildMemberStatus(member, pods, isLeaderAdopted ? undefined : leader, quorum?.status))
       .filter(({ pod }) => pod !== undefined || !isAdoptedInPlace(quorum))
       .sort(byOrdinal(observed.name)),
     ...adopted.map((member) => buildAdoptedStatus(member, pods, isLeaderAdopted ? leader : undefined, commonVersion)),
@@ -291,6 +300,7 @@ const buildBackupStatus = (
   return omitUndefined({
     lastSnapshot: newest?.metadata.name,
     lastSuccessfulTime: newest?.status?.completionTime,
+    encrypted: newest && newest.spec.destination.encryption !== undefined,
     provenTime: proof?.result === 'Passed' ? proof.time : undefined,
     problem,
   });
@@ -330,6 +340,18 @@ const findSharedNode = (members: readonly MemberStatus[], spare: number | undefi
   return undefined;
 };
 
+/**
+ * The operator reports each member at once, but limits how often it writes the cluster's conditions. Those may therefore
+ * still count on data that is gone.
+ */
+const withLostData = (cause: Cause | undefined, members: readonly MemberStatus[] = []): Cause | undefined => {
+  const lost = members.filter(({ serving, problem }) => !serving && hasTrait(problem?.reason ?? '', 'dataLost'));
+  if (cause?.details?.quorumMayReturn !== true || lost.length * 2 <= members.length) return cause;
+  const { details: _, ...rest } = cause;
+  const names = lost.map(({ name }) => name).join(', ');
+  return { ...rest, message: `the data of ${names} is lost, and the operator has not reported its options yet` };
+};
+
 export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
   const { name, namespace, now } = observed;
   const etcdCluster = ifKnown(observed.etcdCluster);
@@ -345,7 +367,8 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
     unreported,
     servingMembers: members?.filter((member) => member.serving).length,
   };
-  const { state, serving, sentence, waitsFor, warnings, needsUser } = evaluateHealth(healthInput);
+  const { state, serving, sentence, waitsFor: reported, warnings, needsUser } = evaluateHealth(healthInput);
+  const waitsFor = withLostData(reported, members);
   const certificateProblem = conditionProblem(conditions, 'CertificatesValid', 'False', 'CaChanging');
   const policyProblem = conditionProblem(conditions, 'PolicyCompliant', 'False');
   const matched = etcdCluster?.status?.policy?.matched;

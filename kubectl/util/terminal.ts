@@ -2,6 +2,7 @@
  * Terminal layout: colours, tables and word wrapping. All text from the cluster must first be sanitized with
  * {@link sanitize}.
  */
+import { withDocURLs } from '../../api/docs.ts';
 import { escapeControls, plainText, withoutControls } from '../../api/util/plain-text.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'dim' | 'bold';
@@ -46,11 +47,14 @@ export const sanitizeExcept = <T extends object>(report: T, field: PropertyKey |
 /** Indented JSON that is safe to print. */
 export const toJson = (value: unknown): string => escapeControls(JSON.stringify(value, undefined, 2), 'json');
 
-/** Wraps text between words. A word longer than a line is not split, so that it can be copied. */
+/**
+ * Lays out prose: documentation paths become URLs, and lines break between words. A word longer than a line is not
+ * split, so that it can be copied.
+ */
 export const wrap = (text: string, width: number): string[] => {
   const lines: string[] = [];
   let line = '';
-  for (const word of text.split(' ')) {
+  for (const word of withDocURLs(text).split(' ')) {
     if (line !== '' && line.length + 1 + word.length > width) {
       lines.push(line);
       line = word;

@@ -1,5 +1,6 @@
 /** Formats the output of `certs`. */
 
+import { withDocURLs } from '../../../api/docs.ts';
 import { formatCause, notShownText } from '../../cluster/status-text.ts';
 import { type Cell, formatRelative, labelled, type Page, sections, table } from '../../util/terminal.ts';
 import type { ClusterCertificates } from './model.ts';
@@ -15,7 +16,7 @@ export const certificatesText = (page: Page, report: ClusterCertificates): strin
     items.length === 0
       ? notShown.length > 0
         ? []
-        : [`${name} uses no certificates: clients and members connect without TLS. See docs/guides/tls.md`]
+        : [withDocURLs(`${name} uses no certificates: clients and members connect without TLS. See docs/guides/tls.md`)]
       : table(
           page,
           ['SECRET', 'EXPIRES', 'RENEWED BY', 'RENEWAL', 'PURPOSE'],

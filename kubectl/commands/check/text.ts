@@ -1,5 +1,6 @@
 /** Formats the output of `check`: one line per check, with the suggested fix below it. */
 
+import { withDocURLs } from '../../../api/docs.ts';
 import { colourize, labelled, type Page, sections, type Tone, wrap } from '../../util/terminal.ts';
 import type { Check, InstallationCheck, Result } from './model.ts';
 
@@ -45,7 +46,7 @@ const checkLines = (page: Page, { name, result, says, todo }: Check): string[] =
   return [
     ...lines.map((line, at) => `${at === 0 ? head : indent}${line}`),
     // Commands are never wrapped, so that they can be copied.
-    ...(todo === undefined ? [] : [`${indent}-> ${todo}`]),
+    ...(todo === undefined ? [] : [`${indent}-> ${withDocURLs(todo)}`]),
   ];
 };
 

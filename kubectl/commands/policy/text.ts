@@ -1,5 +1,6 @@
 /** Formats the output of `policy`: a compliance summary, then each field with its source. */
 
+import { withDocURLs } from '../../../api/docs.ts';
 import type { EtcdPolicyLimits, EtcdPolicyLimitsVersions } from '../../../api/generated/etcdpolicy.gen.ts';
 import { pluralize } from '../../../api/util/pluralize.ts';
 import { formatCause, notShownText } from '../../cluster/status-text.ts';
@@ -85,7 +86,13 @@ export const policyText = (page: Page, report: ClusterPolicies): string => {
   const { policies, fields, refusal, state, notShown } = report;
   const limits = policies.flatMap(limitRows);
   return sections(
-    [colourize(page, state === 'Refused' ? 'bad' : state === 'Violated' ? 'warn' : 'bold', headline(report))],
+    [
+      colourize(
+        page,
+        state === 'Refused' ? 'bad' : state === 'Violated' ? 'warn' : 'bold',
+        withDocURLs(headline(report)),
+      ),
+    ],
     [
       ...(refusal === undefined ? [] : labelled(page, 'Reason', [formatCause(Date.parse(report.at), refusal)], 'bad')),
       ...policies.flatMap((policy) => remarks(page, policy)),

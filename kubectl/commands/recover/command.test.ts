@@ -214,7 +214,7 @@ describe('kubectl etcd recover', () => {
     lose(harness, 1);
     await harness.advance(90_000);
     const { printed, code } = await run(harness, { options: { yes: true } });
-    assert.match(printed, /kubectl patch etcdcluster demo --type merge -p '\{"spec":\{"recovery":null\}\}'/);
+    assert.match(printed, /kubectl patch etcdcluster demo --type=merge -p '\{"spec":\{"recovery":null\}\}'/);
     assert.equal(code, 3);
     harness.close();
   });

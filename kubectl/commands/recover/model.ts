@@ -5,7 +5,7 @@
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import type { Action, Kubectl } from '../../advice/actions.ts';
+import { type Kubectl, patchSpec, type Suggestion } from '../../advice/actions.ts';
 import type { ClusterExplanation, MemberProblem } from '../../advice/explain.ts';
 import type { RecoveryChoice } from '../../cluster/details.ts';
 import type { Cause, State } from '../../cluster/health.ts';
@@ -49,7 +49,7 @@ export type ClusterRecovery = {
   readonly runtimeProblem?: string;
   /** The members that are not serving, and the actions that may bring them back. */
   readonly troubles: readonly MemberProblem[];
-  readonly actions: readonly Action[];
+  readonly actions: readonly Suggestion[];
   /** Highest revision first. */
   readonly data: readonly RecoverySource[];
   /** The recovery options, best first. */
@@ -173,19 +173,14 @@ const describeProgress = (
 };
 
 /** A confirmation that predates the quorum loss is ignored, and must be removed before a new one is accepted. */
-const staleConfirmationActions = ({ loss }: Partial<EtcdQuorumStatus>, name: string, kubectl: Kubectl): Action[] =>
-  loss?.priorConsent === undefined
-    ? []
-    : [
-        {
-          purpose:
-            'remove the old spec.recovery, which does not apply to this quorum loss, then run this command again',
-          command: kubectl(`patch etcdcluster ${name} --type merge -p '{"spec":{"recovery":null}}'`),
-        },
-      ];
+const removeConfirmation = patchSpec(
+  'correctRecovery',
+  'remove the old spec.recovery, which does not apply to this quorum loss, then run this command again',
+  { recovery: null },
+);
 
 /** `explain` recommends `recover`, which would be circular here. */
-const isNotRecoverCommand = ({ command }: Action): boolean => !command.includes(' etcd recover ');
+const isNotRecoverCommand = ({ id }: Suggestion): boolean => id !== 'recover';
 
 export const buildRecovery = (
   observed: ObservedCluster,
@@ -210,7 +205,12 @@ export const buildRecovery = (
     ...omitUndefined({ waitsFor, runtimeProblem }),
     troubles: isOpen ? troubles : [],
     actions: isOpen
-      ? [...staleConfirmationActions(status, name, kubectl), ...explanation.actions.filter(isNotRecoverCommand)]
+      ? [
+          ...(status.loss?.priorConsent === undefined
+            ? []
+            : removeConfirmation({ cluster: name, serving: false }, kubectl)),
+          ...explanation.actions.filter(isNotRecoverCommand),
+        ]
       : [],
     data: isOpen ? listSources(status, unresponsive) : [],
     consents,

@@ -30,7 +30,10 @@ const adviceText = (page: Page, { actions, troubles, stage }: ClusterRecovery, n
     ? indented(page, 'Wait: they may still come back on their own, so the operator does not offer a recovery yet.')
     : []),
   ...troubles.flatMap((problem) => indented(page, `${problem.member}: ${formatCause(now, problem)}`)),
-  ...commandsText(page, actions),
+  ...commandsText(
+    page,
+    actions.filter(({ id }) => id !== 'saveSurvivor'),
+  ),
 ];
 
 const sourceRow = ({ kind, name, revision = '?', takenAt, loses }: RecoverySource, now: number): string[] => [
@@ -41,7 +44,7 @@ const sourceRow = ({ kind, name, revision = '?', takenAt, loses }: RecoverySourc
   loses,
 ];
 
-const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] => [
+const dataText = (page: Page, { data, actions }: ClusterRecovery, now: number): string[] => [
   colourize(page, 'bold', '2. Review the surviving data and what recovering from it would lose'),
   ...(data.length === 0
     ? indented(page, 'The operator found no snapshot, and no running member with data.')
@@ -50,6 +53,10 @@ const dataText = (page: Page, { data }: ClusterRecovery, now: number): string[] 
         ['DATA', 'KIND', 'REVISION', 'CREATED', 'LOST'],
         data.map((source) => sourceRow(source, now)),
       ).map((line) => `    ${line}`)),
+  ...commandsText(
+    page,
+    actions.filter(({ id }) => id === 'saveSurvivor'),
+  ),
 ];
 
 const RECOVERY_EFFECTS =

@@ -191,6 +191,12 @@ describe('the data for the page', () => {
     assert.deepEqual([namespace, items.map(({ name }) => name)], [NAMESPACE, ['demo']]);
   });
 
+  it('lists only the namespace that --namespace names', async () => {
+    const ctx = createContext(createKube());
+    const connect = async () => ({ ...(await ctx.connect()), isNamespaceExplicit: true });
+    assert.equal((await listClusters({ ...ctx, connect })).namespace, NAMESPACE);
+  });
+
   it('lists clusters even if listing retained volumes times out', async () => {
     const kube = createKube();
     const list: Kube['list'] = (resource, options) =>

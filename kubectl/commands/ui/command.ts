@@ -15,7 +15,7 @@ import { buildClusterPage, type ClusterPage } from './model.ts';
 import { openBrowser } from './open-browser.ts';
 import { servePage } from './server.ts';
 
-/** Lists clusters in all namespaces, or only in the current one if that is not permitted. */
+/** Lists clusters in the namespace of `--namespace`, or else in all, or in the current one if that is not permitted. */
 export const listClusters = async (ctx: CommandContext): Promise<ClusterList> => {
   const connection = await ctx.connect();
   const reader = createReader(connection, ctx);
@@ -26,6 +26,7 @@ export const listClusters = async (ctx: CommandContext): Promise<ClusterList> =>
     ]);
     return buildClusterList(buildOverview(clusters, ctx.now(), namespace, deleted), clusters);
   };
+  if (connection.isNamespaceExplicit === true) return await read(connection.namespace);
   try {
     return await read(undefined);
   } catch (error) {

@@ -153,8 +153,7 @@ export const buildClusterPage = (facts: PageInput, kubectl: Kubectl): ClusterPag
   const timeline = buildPageTimeline(observed, events);
   const certificates = buildCertificateReport(observed, issued);
   const measures = latestMemberMetrics(history);
-  const editCommand = kubectl(`edit etcdcluster ${name}`);
-  const suggestsEdit = explanation.actions.some(({ command }) => command === editCommand);
+  const suggestsEdit = explanation.actions.some(({ editsSpec }) => editsSpec === true);
   const missing = [...explanation.notShown, ...timeline.notShown, ...certificates.notShown, ...scrapeErrors];
   return {
     status,

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DOCS_BASE_URL } from '../../../api/docs.ts';
 import { REASONS } from '../../../api/reasons.ts';
 import { pluralize } from '../../../api/util/pluralize.ts';
 import { project } from '../../../scripts/release/names.ts';
-import { DOCS_BASE_URL, formatPercent, formatTimestamps, linkDocs, reasonTitle } from './words.ts';
+import { formatPercent, formatTimestamps, linkDocs, reasonTitle } from './words.ts';
 
 test('writes reasons as words', () => {
   assert.deepEqual(

@@ -1,8 +1,6 @@
 /** Formats reasons, timestamps, counts and documentation links for the page. */
+import { DOCS_BASE_URL, DOCS_PATH } from '../../../api/docs.ts';
 import { TIMESTAMP } from '../../cluster/message.ts';
-
-/** Documentation paths are relative to this URL, as in the runbook links of the alerts. */
-export const DOCS_BASE_URL = 'https://github.com/etcd-operator/etcd-operator/blob/main/';
 
 /** Reasons and operation kinds that would be unclear if they were only split into words. */
 const TITLES: ReadonlyMap<string, string> = new Map([
@@ -63,9 +61,6 @@ export const formatPercent = (part: number, total: number): string | undefined =
 };
 
 export type TextSegment = { readonly text: string; readonly href?: string };
-
-/** Dots are allowed only in the extension, so a link cannot leave the documentation directory. */
-const DOCS_PATH = /(?<![\w/])(docs\/[\w/-]+\.md(?:#[\w-]+)?)/;
 
 /** Splits a text into plain segments and links to the documentation pages that it names. */
 export const linkDocs = (text: string): TextSegment[] =>

@@ -1,14 +1,12 @@
 /** The plan of one migration, which is stored in the cluster before the first change. */
 import type { OwnerReference } from 'kubernetes-types/meta/v1.js';
-import { GROUP } from '../../../api/names.ts';
 import type { Id, Json, Manifest, Objects } from './objects.ts';
 
 export const SOURCES = ['aenix', 'cozystack', 'bitnami', 'statefulset'] as const;
 export type Source = (typeof SOURCES)[number];
 export type Mode = 'InPlace' | 'Join';
 
-/** The label and type of the Secret that holds a migration, and an annotation on each object that it created. */
-export const MIGRATION = `${GROUP}/migration`;
+export { MIGRATION } from '../../cluster/adopted.ts';
 export const recordName = (target: string): string => `${target}-migration`;
 
 export type Settings = {

@@ -4,6 +4,7 @@
  * Services would route to both.
  */
 
+import { DOCS_BASE_URL } from '../../../api/docs.ts';
 import { LABELS, parseOrdinal } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { wait } from '../cluster/hold.ts';
@@ -124,7 +125,7 @@ export const foreignMembers: Rule = {
     return {
       do: 'AskHuman',
       reason: REASON,
-      message: `${description}. This operator leaves them untouched and starts no members while they exist. To take them over, see docs/guides/migration.md. Only if none of them has data of this cluster, remove their label ${LABELS.cluster} to start without them`,
+      message: `${description}. This operator leaves them untouched and starts no members while they exist. To take them over, see ${DOCS_BASE_URL}docs/guides/migration.md. Only if none of them has data of this cluster, remove their label ${LABELS.cluster} to start without them`,
     };
   },
 };

@@ -57,12 +57,15 @@ const storeSource = ({ etcd }: Harness, name: ClusterName): void => {
   etcd.copyDisk(origin?.name ?? '', locationName(readLocation(source) as StoreLocation));
 };
 
-export const startCluster = async (name: ClusterName, shape: Shape): Promise<Cluster> => {
+export const startCluster = (name: ClusterName, shape: Shape): Promise<Cluster> =>
+  startClusterWith(specBefore(name, shape), (harness) => storeSource(harness, name));
+
+/** `prepare` runs before the EtcdCluster is applied. */
+export const startClusterWith = async (original: Patch, prepare: (harness: Harness) => void): Promise<Cluster> => {
   const harness = createHarness();
   const runPlatform = startPlatform(harness);
   const runCertManager = startCertManager(harness);
   const schedules = startSchedules(harness);
-  const original = specBefore(name, shape);
   let applied = original;
   let written: string | undefined;
   let failingSince: number | undefined;
@@ -93,7 +96,7 @@ export const startCluster = async (name: ClusterName, shape: Shape): Promise<Clu
     const read = await client.get('written').catch(() => 'failed' as const);
     if (read === 'failed') return;
     assert.equal(read && Buffer.from(read.value).toString(), written, 'the last acknowledged write is intact');
-    await client.put('written', String(clock.elapsed()));
+    if ((await client.put('written', String(clock.elapsed())).catch(() => 'failed')) === 'failed') return;
     [written, failingSince] = [String(clock.elapsed()), undefined];
   };
 
@@ -157,7 +160,7 @@ export const startCluster = async (name: ClusterName, shape: Shape): Promise<Clu
       isWhole(),
   };
 
-  storeSource(harness, name);
+  prepare(harness);
   harness.apply(original);
   await cluster.until(cluster.isSettled, 'the new cluster is ready');
   await harness.put('ballast', BALLAST);

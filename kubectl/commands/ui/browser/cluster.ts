@@ -4,7 +4,6 @@ import { html, nothing, type TemplateResult } from 'lit-html';
 import { etcdUserName } from '../../../../api/users.ts';
 import { formatBytes } from '../../../../api/util/bytes.ts';
 import { pluralize } from '../../../../api/util/pluralize.ts';
-import { WATCH_PURPOSE } from '../../../advice/actions.ts';
 import type { Cause } from '../../../cluster/health.ts';
 import { splitMessage } from '../../../cluster/message.ts';
 import type { MemberStatus } from '../../../cluster/status.ts';
@@ -51,7 +50,7 @@ const diagnosisSection = (
   const { waitsFor, meaning, actions, pages, remarks, troubles } = explanation;
   const headline = waitsFor?.message ?? '';
   const otherProblems = troubles.filter(({ message }) => !headline.includes(message));
-  const fixes = actions.filter(({ purpose }) => purpose !== WATCH_PURPOSE);
+  const fixes = actions.filter(({ id }) => id !== 'wait');
   if (waitsFor === undefined && change === undefined && [...actions, ...remarks, ...otherProblems].length === 0)
     return nothing;
   return html`<section class="diagnosis">
@@ -66,7 +65,7 @@ const diagnosisSection = (
     ${change === undefined ? nothing : html`<p class="quiet">In progress: ${formatChange({ ...change, kind: reasonTitle(change.kind) }, now)}</p>`}
     ${meaning === undefined ? nothing : html`<p class="quiet">${withDocLinks(meaning)}</p>`}
     ${fixes.length === 0 ? nothing : html`<h3>Suggested actions</h3>${commands(fixes)}`}
-    ${fixes.length === actions.length || explanation.needsUser === true ? nothing : html`<p class="note">This should resolve without intervention.</p>`}
+    ${actions[0]?.id !== 'wait' || explanation.needsUser === true ? nothing : html`<p class="note">This ${fixes.length === 0 ? 'should' : 'may still'} resolve without intervention.</p>`}
     ${
       editRevertedBy === undefined
         ? nothing

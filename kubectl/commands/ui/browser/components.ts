@@ -79,12 +79,15 @@ export const command = (text: string): TemplateResult => html`
   </div>
 `;
 
+const warningNote = (warning: string | undefined): Renderable =>
+  warning === undefined ? nothing : html`<p class="note">${statusLabel('warn', warning)}</p>`;
+
 /** Groups commands by purpose. */
 export const commands = (actions: readonly Action[]): TemplateResult => html`
   <ul class="actions">
     ${[...Map.groupBy(actions, ({ purpose }) => purpose)].map(
       ([purpose, group]) =>
-        html`<li><p>${capitalize(purpose)}</p>${group.map((action) => command(action.command))}</li>`,
+        html`<li><p>${capitalize(purpose)}</p>${group.map((action) => command(action.command))}${warningNote(group[0]?.warning)}</li>`,
     )}
   </ul>
 `;

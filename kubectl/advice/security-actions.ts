@@ -1,0 +1,60 @@
+/** Suggested commands for TLS and authentication, where a wrong edit locks clients out. */
+
+import { type ActionBuilder, editField, inspect, patchSpec } from './actions.ts';
+
+export const showSecretRefs: ActionBuilder = ({ cluster }, kubectl) => [
+  inspect('check which Secrets the EtcdCluster references', kubectl(`get etcdcluster ${cluster} -o yaml`)),
+];
+
+export const describeCertificates: ActionBuilder = (_, kubectl) => [
+  inspect('check the status of the cert-manager resources', kubectl('describe certificates,certificaterequests')),
+];
+
+/** Without cert-manager, kubectl does not even know these kinds. */
+export const checkCertManager: ActionBuilder = (situation, kubectl) =>
+  situation.usesCertManager === false ? [] : describeCertificates(situation, kubectl);
+
+export const installCertManager: ActionBuilder = (situation, kubectl) => [
+  inspect(
+    'install cert-manager, and the cluster continues. To check whether it is installed',
+    kubectl('get crd certificates.cert-manager.io', null),
+  ),
+  ...editField('correctField', 'spec.tls to your own Secrets', 'or change')(situation, kubectl),
+];
+
+/** A change of TLS would replace members that a migration has only just adopted. */
+const whenMigrated = ({ isTakingOver }: Parameters<ActionBuilder>[0]): string =>
+  isTakingOver === true ? 'only once the migration is complete, ' : '';
+
+/**
+ * `managed` also stands for client TLS, unless the spec itself says otherwise. It would replace the client certificates
+ * that a policy configures, so that case gets no patch.
+ */
+export const protectPeers: ActionBuilder = (situation, kubectl) => {
+  const { clientTls, hasPeerTls } = situation;
+  if (hasPeerTls === true) return [];
+  if (clientTls === undefined || clientTls === 'policy')
+    return editField('protectPeers', 'spec.tls.peer', `${whenMigrated(situation)}add`)(situation, kubectl);
+  return patchSpec(
+    'protectPeers',
+    `${whenMigrated(situation)}secure the connections between the members. This needs cert-manager; without it, put a Secret in spec.tls.peer`,
+    { tls: { managed: true, ...(clientTls === 'nowhere' && { plaintextClients: true }) } },
+  )(situation, kubectl);
+};
+
+/** Deliberately not a patch, because pasting it before the clients are ready causes an outage. */
+export const encryptClients: ActionBuilder = (situation, kubectl) =>
+  editField(
+    'encryptClients',
+    'spec.tls.managed or spec.tls.client, without spec.tls.plaintextClients,',
+    `${whenMigrated(situation)}to encrypt the passwords, first prepare every client for https as the docs show, and only then set`,
+  )(situation, kubectl);
+
+export const decideAboutAuth: ActionBuilder = (situation, kubectl) => [
+  ...editField(
+    'keepAuth',
+    'spec.auth.enabled to true, with the rest of spec.auth as it was,',
+    'to keep authentication, set',
+  )(situation, kubectl),
+  ...editField('disableAuth', 'spec.auth.enabled to false', 'only to disable it, set')(situation, kubectl),
+];

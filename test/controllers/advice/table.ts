@@ -1,0 +1,350 @@
+/** How each fix that `explain` suggests is followed, or why it is not. */
+import { externalServiceName } from '../../../api/names.ts';
+import type { Fix } from '../../../kubectl/advice/fixes.ts';
+import { resources } from '../../../runtime/ports/kube.ts';
+import { EXTERNAL_NAME } from '../../bad-commits/clusters.ts';
+import type { Cases } from '../../in-worker.ts';
+import { failureOf, OUT_OF_MEMORY } from '../bad-commits/platform.ts';
+import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
+import { loseVolume, memberID, podName, whileStopped } from '../holds/causes.ts';
+import { writeForeignData } from '../scenarios.ts';
+import { ALL, PASSWORDS, README, SINGLE, THREE_MEMBERS } from './clusters.ts';
+import { type Case, follow } from './follow.ts';
+
+type Row =
+  | readonly [Case, ...Case[]]
+  /** Another test makes the same change, but on one kind of cluster and mostly without asking `explain`. */
+  | { readonly by: string }
+  | { readonly untested: string };
+
+const memoryLimit = (memory: string) => ({ resources: { limits: { memory } } });
+const LOW_MEMORY = { resources: { requests: { memory: '64Mi' }, limits: { memory: '96Mi' } } };
+
+/** The data has outgrown the limit, so the spec has not changed and there is nothing to roll back. */
+const outgrowMemory = ({ kubelet, pods }: Harness): void => {
+  kubelet.failPods((pod) =>
+    pod.spec?.containers[0]?.resources?.limits?.memory === '96Mi' ? OUT_OF_MEMORY : failureOf(pod),
+  );
+  for (const { metadata, spec } of pods) if (spec?.nodeName !== 'jobs') kubelet.kill(metadata.name, OUT_OF_MEMORY.exit);
+};
+
+const nodeOf = (harness: Harness, ordinal: number): string => harness.kubelet.nodeOf(podName(harness, ordinal));
+const loseNode = (harness: Harness): void => harness.kubelet.loseNode(nodeOf(harness, 0));
+const restoreNodes = ({ kubelet }: Harness): void => {
+  for (const node of ['node-0', 'node-1', 'node-2']) kubelet.restoreNode(node);
+};
+
+/** Two of the three members start on one node. */
+const CROWDED = {
+  when: 'two members share a node',
+  on: PASSWORDS,
+  prepare: ({ kubelet }) => kubelet.cordon('node-2'),
+  cause: ({ kubelet }: Harness) => kubelet.cordon('node-2', 'back'),
+  reason: 'SharedNode',
+  offers: ['moveMember', 'rebalance'],
+} satisfies Case;
+
+const AUTH_REMOVED = {
+  when: 'spec.auth.enabled is removed',
+  cause: { auth: { enabled: null } },
+  reason: 'AuthRequiredNotConfigured',
+  offers: ['keepAuth', 'disableAuth'],
+} as const;
+
+const PLAINTEXT = {
+  when: 'passwords are sent in plaintext',
+  on: PASSWORDS,
+  reason: 'PasswordsInPlaintext',
+  offers: ['protectPeers', 'encryptClients'],
+} as const;
+
+const RUNBOOKS = { by: 'test/acceptance/runbooks.test.ts' };
+const USERS = { by: 'test/controllers/security/users.test.ts' };
+
+export const TABLE: Readonly<Record<Fix, Row>> = {
+  wait: [
+    {
+      when: 'a new member takes long to start',
+      on: SINGLE,
+      prepare: ({ kubelet }) => kubelet.pullSlowly(/^demo-1-/),
+      cause: { replicas: 2 },
+      reason: 'Adding',
+      byHand: ({ kubelet }) => kubelet.pullSlowly(undefined),
+    },
+  ],
+
+  correctField: [
+    {
+      when: 'the API server refuses the new Pods',
+      on: SINGLE,
+      cause: { priorityClassName: 'missing' },
+      reason: 'PodRefused',
+      edit: { priorityClassName: null },
+    },
+  ],
+  correctChange: [
+    {
+      when: 'the new memory limit is too low',
+      on: ALL,
+      with: LOW_MEMORY,
+      cause: { resources: { requests: { memory: '8Mi' }, limits: { memory: '8Mi' } } },
+      reason: 'RolloutFailed',
+      offers: ['correctChange', 'retryChange'],
+      edit: LOW_MEMORY,
+    },
+  ],
+  retryChange: [
+    {
+      when: 'a change failed for a passing cause',
+      on: PASSWORDS,
+      cause: async ({ kubelet }: Harness, cluster) => {
+        kubelet.failPods(({ spec }) =>
+          spec?.tolerations?.some(({ key }) => key === 'new') ? OUT_OF_MEMORY : undefined,
+        );
+        cluster.apply({ ...cluster.original, tolerations: [{ key: 'new', operator: 'Exists' }] });
+        await cluster.until(
+          () => cluster.condition('Stalled')?.status === 'True' && cluster.isWhole(),
+          'it is rolled back',
+        );
+        kubelet.failPods(undefined);
+      },
+      reason: 'RolloutFailed',
+      offers: ['correctChange', 'retryChange'],
+    },
+  ],
+  correctVersion: [
+    {
+      when: 'the version is too old',
+      on: SINGLE,
+      with: { version: '3.7.3' },
+      cause: { version: '3.5.35' },
+      reason: 'UpgradeRefused',
+      edit: { version: '3.7.3' },
+    },
+  ],
+  correctImage: [
+    {
+      when: 'the registry starts to require a login',
+      on: PASSWORDS,
+      cause: (harness: Harness) => {
+        const waiting = { reason: 'ImagePullBackOff', message: '401 Unauthorized' };
+        harness.kubelet.failPods(({ spec }) => (spec?.imagePullSecrets === undefined ? { waiting } : undefined));
+        harness.remove(resources.pods, podName(harness, 1));
+      },
+      reason: 'ImagePullFailed',
+      edit: { imagePullSecrets: [{ name: 'registry' }] },
+    },
+  ],
+  correctPlacement: [
+    {
+      when: 'no node matches',
+      on: README,
+      cause: { nodeSelector: { disk: 'ssd' } },
+      reason: 'Unschedulable',
+      edit: { nodeSelector: null },
+    },
+  ],
+  raiseMemory: [
+    {
+      when: 'every member is killed at each start',
+      on: ALL,
+      with: LOW_MEMORY,
+      cause: outgrowMemory,
+      reason: 'OutOfMemory',
+      edit: memoryLimit('1Gi'),
+    },
+  ],
+  addMembers: [
+    {
+      when: 'the only member is in memory',
+      on: SINGLE,
+      with: { storage: { medium: 'Memory', size: '256Mi' } },
+      cause: { options: { snapshotCount: 5_000 } },
+      reason: 'RolloutHeld',
+    },
+  ],
+  unpause: { untested: 'only snapshots and restores report ClusterPaused, and there is no client to keep running' },
+  resume: [
+    {
+      when: 'it is suspended',
+      on: SINGLE,
+      cause: { suspend: true },
+      reason: 'ClusterSuspended',
+      edit: { suspend: null },
+    },
+  ],
+  resumeCrossplane: { untested: 'the fake Crossplane cannot be paused' },
+  reapply: { by: 'test/controllers/deletion/undelete-scenarios.ts' },
+  correctPolicy: { by: 'test/controllers/bad-commits/table.test.ts' },
+  overridePolicy: [
+    {
+      when: "a policy's memory limit is too low",
+      on: SINGLE,
+      prepare: ({ store }) =>
+        store.put(resources.etcdpolicies, {
+          metadata: { name: 'small' },
+          spec: { mode: 'Enforce', defaults: LOW_MEMORY },
+        }),
+      cause: outgrowMemory,
+      reason: 'OutOfMemory',
+      offers: ['correctPolicy', 'overridePolicy'],
+      edit: memoryLimit('1Gi'),
+    },
+  ],
+  freeName: [
+    {
+      when: 'another Service has the name of the external one',
+      on: README,
+      prepare: ({ store }) =>
+        store.put(resources.services, {
+          apiVersion: 'v1',
+          kind: 'Service',
+          metadata: { name: externalServiceName(CLUSTER), namespace: NAMESPACE },
+        }),
+      cause: { networkPolicy: null, externalService: { type: 'NodePort', names: [EXTERNAL_NAME] } },
+      reason: 'NameTaken',
+    },
+  ],
+
+  protectPeers: [
+    { ...PLAINTEXT, helps: (cluster) => cluster.isSettled() && cluster.harness.quorum?.spec.tls?.peer !== undefined },
+    {
+      when: 'only the clients use TLS',
+      on: SINGLE,
+      with: { auth: { enabled: true }, tls: { client: { serverSecretRef: { name: 'server' } } } },
+      reason: 'PeersUnprotected',
+    },
+  ],
+  encryptClients: [{ ...PLAINTEXT, edit: { tls: { managed: true } } }],
+  restoreTls: { by: 'test/controllers/members/reverts.ts' },
+  keepAuth: [{ ...AUTH_REMOVED, on: THREE_MEMBERS, edit: { auth: { enabled: true } } }],
+  disableAuth: [{ ...AUTH_REMOVED, on: PASSWORDS, edit: { auth: { enabled: false } } }],
+  enableAuth: USERS,
+  resetRootPassword: { by: 'test/contract/root-password-reset.test.ts' },
+
+  expandVolume: { by: 'test/controllers/storage/volume-expansion.test.ts' },
+  revertExpansion: [
+    {
+      when: 'the volumes do not grow',
+      on: SINGLE,
+      cause: { storage: { size: '2Gi' } },
+      reason: 'VolumeNotGrown',
+      edit: { storage: { size: '1Gi' } },
+    },
+  ],
+  raiseQuota: [
+    {
+      when: 'the database is full',
+      on: ALL,
+      // The fake etcd reports the quota of the spec only as 3.5.
+      with: { version: '3.5.35', options: { quotaBackendBytes: 2 ** 20 } },
+      cause: async (harness: Harness) => {
+        await harness.put('large', 'x'.repeat(2 ** 20));
+        harness.etcd.raiseAlarm(memberID(harness, 0), 'NOSPACE');
+      },
+      reason: 'SpaceExhausted',
+      offers: ['raiseQuota', 'deleteKeys', 'compact'],
+      edit: { options: { quotaBackendBytes: 2 ** 23 } },
+    },
+  ],
+  deleteKeys: RUNBOOKS,
+  compact: RUNBOOKS,
+  enableCompaction: { untested: 'the fake etcd does not compact by itself' },
+
+  bringNodeBack: [{ when: 'its node is lost', on: SINGLE, cause: loseNode, reason: 'NodeLost', byHand: restoreNodes }],
+  deleteNode: [
+    {
+      when: 'a node is lost',
+      on: PASSWORDS,
+      cause: loseNode,
+      reason: 'NodeLost',
+      offers: ['bringNodeBack', 'deleteNode'],
+    },
+  ],
+  cordonNode: RUNBOOKS,
+  moveMember: [
+    {
+      ...CROWDED,
+      // The fake scheduler ignores anti-affinity, so the cordons decide where the new member goes.
+      cause: ({ kubelet }: Harness) => {
+        kubelet.cordon('node-2', 'back');
+        for (const node of ['node-0', 'node-1']) kubelet.cordon(node);
+      },
+    },
+  ],
+  rebalance: [CROWDED],
+  replaceMember: [
+    {
+      when: "a volume has another cluster's data",
+      on: PASSWORDS,
+      cause: (harness: Harness) => whileStopped(harness, 1, (name) => writeForeignData(harness, name)),
+      reason: 'ForeignData',
+      offers: ['replaceMember', 'retryMember'],
+    },
+  ],
+  retryMember: { by: 'test/e2e/clusters/volume.test.ts' },
+  resumeRepairs: [
+    {
+      when: 'an alarm has returned after three repairs',
+      on: SINGLE,
+      cause: async (harness: Harness) => {
+        for (const repairs of [1, 2, 3]) {
+          harness.etcd.raiseAlarm(memberID(harness, 0), 'NOSPACE');
+          await harness.until(({ steps }) => steps.get('Disarm') === repairs, 'the alarm is disarmed');
+        }
+        harness.etcd.raiseAlarm(memberID(harness, 0), 'NOSPACE');
+      },
+      reason: 'RepairExhausted',
+      offers: ['resumeRepairs', 'raiseQuota', 'deleteKeys', 'compact'],
+    },
+  ],
+  removeUnknownMember: { by: 'test/acceptance/plugin-go-commands.test.ts' },
+  restoreSelector: { by: 'test/acceptance/previous-etcd.test.ts' },
+  addPeerName: { untested: 'the harness has no chart whose Certificate it could patch' },
+
+  saveSurvivor: { by: 'test/contract/save-member.test.ts' },
+  recover: [
+    {
+      when: 'two volumes are lost',
+      on: THREE_MEMBERS,
+      cause: async (harness: Harness) => {
+        // The harness's snapshots claim revision 7.
+        for (const key of 'abcdefg') await harness.put(key, '');
+        for (const ordinal of [0, 1]) loseVolume(harness, ordinal);
+      },
+      reason: 'QuorumLost',
+      offers: ['saveSurvivor', 'recover'],
+    },
+  ],
+  correctRecovery: { by: 'test/controllers/deletion/recreated.test.ts' },
+  takeSnapshot: RUNBOOKS,
+  resumeBackups: [
+    {
+      when: 'backups are suspended',
+      on: README,
+      cause: { backup: { suspend: true } },
+      reason: 'ScheduleSuspended',
+      edit: { backup: { suspend: null } },
+    },
+  ],
+  correctSource: { by: 'test/controllers/members/spec-correction-scenarios.ts' },
+  correctDestination: { untested: 'the cluster has not started, so it has no client' },
+  startNewArchive: { untested: 'the harness runs no archiver' },
+  cancelRestore: { by: 'test/controllers/holds/restores.ts' },
+  restoreVolume: { by: 'test/acceptance/previous-etcd.test.ts' },
+  ignoreVolumes: { by: 'test/controllers/previous-volumes.test.ts' },
+  ignoreBackups: { by: 'test/controllers/restore/recreated-volume-scenarios.ts' },
+
+  allowUser: USERS,
+  correctUser: USERS,
+  createPassword: USERS,
+  labelPassword: USERS,
+};
+
+export const cases: Cases = new Map(
+  (Object.entries(TABLE) as [Fix, Row][]).flatMap(([id, row]) =>
+    (Array.isArray(row) ? (row as Case[]) : []).flatMap((given) =>
+      given.on.map((kind) => [`${id}, if ${given.when}, on ${kind}`, () => follow(id, given, kind)] as const),
+    ),
+  ),
+);
