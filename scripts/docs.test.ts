@@ -3,7 +3,6 @@ import { glob, readFile, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
 import { helmVersions, kubernetesVersions, memberEtcdVersions, oldestKubernetes, versions } from './lib/versions.ts';
-import { isRedirect } from './redirects.ts';
 import { anchorOf } from './site.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -37,7 +36,7 @@ test('every link leads to an existing file and heading', async () => {
   assert.deepEqual(broken, []);
 });
 
-test('every page except the redirects is reachable from the README', () => {
+test('every page is reachable from the README', () => {
   const reached = new Set(['README.md']);
   // This loop also visits the pages that it adds to the set.
   for (const page of reached) {
@@ -46,7 +45,7 @@ test('every page except the redirects is reachable from the README', () => {
     }
   }
   assert.deepEqual(
-    pages.filter((page) => reached.has(page) === isRedirect(relative('docs', page))),
+    pages.filter((page) => !reached.has(page)),
     [],
   );
 });
@@ -58,8 +57,8 @@ test('every documentation path that the source mentions exists, with its heading
   });
   for await (const file of sources) {
     if (file.endsWith('.test.ts')) continue;
-    for (const [target, path = ''] of (await read(file)).matchAll(/\bdocs\/([\w/-]+\.md)(?:#[\w-]+)?/g)) {
-      if (isRedirect(path) || !(await exists('README.md', target))) broken.push(`${file}: ${target}`);
+    for (const [target] of (await read(file)).matchAll(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g)) {
+      if (!(await exists('README.md', target))) broken.push(`${file}: ${target}`);
     }
   }
   assert.deepEqual(broken, []);

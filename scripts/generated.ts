@@ -14,7 +14,6 @@ import { buildDashboards } from './dashboards.ts';
 import { withDefaults } from './defaults-schema.ts';
 import { withFlagRules, withOptions } from './option-schemas.ts';
 import { buildPrometheusRule } from './prometheus-rule.ts';
-import { redirects } from './redirects.ts';
 import { definitions, parseKinds } from './schema.ts';
 import { generateTypes } from './schema-types.ts';
 import { withStores } from './store-schema.ts';
@@ -36,8 +35,7 @@ export const renderGeneratedFiles = async (root: string): Promise<Map<string, st
   files.set('deploy/policy/admission.gen.yaml', admissionManifests());
   files.set('deploy/argocd/argocd-cm.yaml', await buildArgocdSettings(root));
   files.set('deploy/monitoring/prometheusrule.yaml', await buildPrometheusRule(root));
-  for (const [path, text] of [...buildDashboards(), ...apiReference(all), conditionsReference(), ...redirects()])
-    files.set(path, text);
+  for (const [path, text] of [...buildDashboards(), ...apiReference(all), conditionsReference()]) files.set(path, text);
   files.set('docs/reference/commands.md', commandReference());
   return files;
 };

@@ -126,7 +126,7 @@ export const retire = async (stepCtx: StepContext, step: StepOf<'Retire'>): Prom
 /**
  * Leaves the references to the deleted Pod and volume in the EtcdMember. The slot is about to be removed or given new
  * references, and every write to the EtcdMember uses the EtcdCluster's circuit-breaker budget (see
- * docs/design/architecture.md).
+ * docs/design/crossplane.md).
  */
 export const endOperation = async (stepCtx: StepContext, step: EndOperation): Promise<Outcome> => {
   const { observed } = stepCtx;

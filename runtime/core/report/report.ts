@@ -1,7 +1,7 @@
 /**
  * Computes the EtcdQuorum status after each reconcile; member-report.ts does the same for each EtcdMember. Transient
  * states are not written, because every write counts against Crossplane's circuit-breaker budget for the EtcdCluster
- * (see docs/design/architecture.md#circuit-breaker-and-write-budget).
+ * (see docs/design/crossplane.md#circuit-breaker-and-write-budget).
  */
 
 import type { ConditionType } from '../../../api/conditions.ts';

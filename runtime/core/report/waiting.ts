@@ -110,7 +110,7 @@ const moveProgress = (input: StatusInput): Cause | undefined => {
 
 /**
  * The message stays constant during scaling, because every condition change counts against Crossplane's circuit-breaker
- * budget (see docs/design/architecture.md#circuit-breaker-and-write-budget). Other status fields show the member count
+ * budget (see docs/design/crossplane.md#circuit-breaker-and-write-budget). Other status fields show the member count
  * and the next member.
  */
 const membershipChangeProgress = (input: StatusInput): Cause | undefined => {
