@@ -15,6 +15,11 @@ describe('the retained-until label', () => {
     assert.equal(parseRetainedUntil(formatRetainedUntil(end)), Date.UTC(2026, 11, 25, 2, 13));
   });
 
+  it('ends in the year 9999 for a retainFor that reaches beyond it', () => {
+    for (const days of [9_999_999, 999_999_999])
+      assert.equal(formatRetainedUntil(end + days * 86_400_000), '9999-12-31T00.00Z');
+  });
+
   it('accepts a plain date set by the user', () => {
     assert.equal(parseRetainedUntil('2027-01-31'), Date.UTC(2027, 0, 31));
   });

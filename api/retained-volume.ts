@@ -17,9 +17,12 @@ export type RetainedMember = {
   readonly source?: string;
 };
 
+/** A later year would need a sign, which a label value cannot have, or exceed the range of a Date. */
+const LATEST = Date.UTC(9999, 11, 31);
+
 /** Formats a time as a label value, which cannot contain colons: `2026-01-04T00.00Z`. Rounds up to a whole minute. */
 export const formatRetainedUntil = (until: number): string =>
-  `${new Date(Math.ceil(until / 60_000) * 60_000).toISOString().slice(0, 16).replace(':', '.')}Z`;
+  `${new Date(Math.ceil(Math.min(until, LATEST) / 60_000) * 60_000).toISOString().slice(0, 16).replace(':', '.')}Z`;
 
 /**
  * Parses the time after which the controller deletes the volume. Returns undefined for a malformed label, in which case
