@@ -117,11 +117,13 @@ export const ETCD_OPTIONS = {
   quotaBackendBytes: {
     key: 'quota-backend-bytes',
     schema: {
-      ...integerSchema(0),
+      // etcd maps its quota into memory, and bbolt refuses a larger mapping on every platform.
+      ...integerSchema(0, 2 ** 48),
       description:
         "Maximum database size in bytes, at which etcd rejects writes until space is freed. 0 means etcd's default of 2 GiB. If unset, a cluster that starts empty gets a quota that fits storage.size, up to 2 GiB, and other clusters get 2 GiB.",
     },
-    expected: "a whole number of bytes, or 0 for etcd's default (a negative number would disable the quota)",
+    expected:
+      "a whole number of bytes up to 256 TiB, or 0 for etcd's default (a negative number would disable the quota)",
     defaultValue: 0,
   },
   autoCompactionMode: {

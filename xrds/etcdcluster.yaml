@@ -273,6 +273,7 @@ spec:
                 # for cozystack/etcd-operator behave as they did there.
                 - rule: >-
                     !(self.?tls.?client.hasValue() || self.?tls.?managed.orValue(false)) ||
+                    self.tls.?plaintextClients.orValue(false) ||
                     !(self.?options.?grpcKeepaliveInterval.hasValue() || self.?options.?grpcKeepaliveTimeout.hasValue())
                   fieldPath: .options
                   message: >-
@@ -1994,7 +1995,7 @@ spec:
                         description: >-
                           How value is compared with the taint's value. Exists matches any value, and Lt and Gt compare
                           integers if the API server supports them. Defaults to Equal.
-                      value: {type: string, maxLength: 253, description: Taint value. Must be empty with Exists.}
+                      value: {type: string, maxLength: 63, description: Taint value. Must be empty with Exists.}
                       effect:
                         type: string
                         enum: ["", NoSchedule, PreferNoSchedule, NoExecute]
@@ -2011,9 +2012,9 @@ spec:
                   x-kubernetes-validations:
                     - rule: >-
                         self.all(key,
-                        key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
+                        key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                       message: >-
-                        spec.nodeSelector has an invalid label key; use letters, digits, '-', '_' and '.', with an
+                        spec.nodeSelector has an invalid label key; use up to 63 letters, digits, '-', '_' and '.', with an
                         optional DNS prefix and '/'
                   additionalProperties:
                     type: string
@@ -2034,9 +2035,9 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key,
-                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
+                            key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                           message: >-
-                            spec.additionalMetadata.labels has an invalid key; use letters, digits, '-', '_' and '.',
+                            spec.additionalMetadata.labels has an invalid key; use up to 63 letters, digits, '-', '_' and '.',
                             with an optional DNS prefix and '/'
                       additionalProperties:
                         type: string
@@ -2050,9 +2051,9 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key,
-                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
+                            key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                           message: >-
-                            spec.additionalMetadata.annotations has an invalid key; use letters, digits, '-', '_' and
+                            spec.additionalMetadata.annotations has an invalid key; use up to 63 letters, digits, '-', '_' and
                             '.', with an optional DNS prefix and '/'
                         # A cluster with nine members stores about 40 copies.
                         - rule: self.map(key, self[key].size()).sum() <= 32768
@@ -2074,9 +2075,9 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key,
-                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
+                            key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                           message: >-
-                            spec.podMetadata.labels has an invalid key; use letters, digits, '-', '_' and '.',
+                            spec.podMetadata.labels has an invalid key; use up to 63 letters, digits, '-', '_' and '.',
                             with an optional DNS prefix and '/'
                       additionalProperties:
                         type: string
@@ -2090,9 +2091,9 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key,
-                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
+                            key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                           message: >-
-                            spec.podMetadata.annotations has an invalid key; use letters, digits, '-', '_' and
+                            spec.podMetadata.annotations has an invalid key; use up to 63 letters, digits, '-', '_' and
                             '.', with an optional DNS prefix and '/'
                         - rule: self.map(key, self[key].size()).sum() <= 32768
                           message: >-
@@ -2117,7 +2118,7 @@ spec:
                       type: integer
                       format: int64
                       minimum: 0
-                      maximum: 9007199254740991
+                      maximum: 281474976710656
                       description: >-
                         Maximum database size in bytes, at which etcd rejects writes until space is freed. 0 means
                         etcd's default of 2 GiB. If unset, a cluster that starts empty gets a quota that fits
@@ -2433,10 +2434,10 @@ spec:
                         SetMemberLocalAddr, StopGRPCServiceOnDefrag, TxnModeWriteWithSharedBuffer
                     - rule: >-
                         !('quota-backend-bytes' in self) || (self['quota-backend-bytes'].matches('^[0-9]{1,16}$') &&
-                        int(self['quota-backend-bytes']) >= 0 && int(self['quota-backend-bytes']) <= 9007199254740991)
+                        int(self['quota-backend-bytes']) >= 0 && int(self['quota-backend-bytes']) <= 281474976710656)
                       message: >-
-                        spec.extraArgs has an invalid quota-backend-bytes; use a whole number of bytes, or 0 for etcd's
-                        default (a negative number would disable the quota)
+                        spec.extraArgs has an invalid quota-backend-bytes; use a whole number of bytes up to 256 TiB, or
+                        0 for etcd's default (a negative number would disable the quota)
                     - rule: "!('auto-compaction-mode' in self) || (self['auto-compaction-mode'] in ['periodic', 'revision'])"
                       message: spec.extraArgs has an invalid auto-compaction-mode; use periodic or revision
                     - rule: >-
@@ -2616,9 +2617,9 @@ spec:
                       x-kubernetes-validations:
                         - rule: >-
                             self.all(key,
-                            key.matches('^([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$'))
+                            key.matches('^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                           message: >-
-                            spec.externalService.annotations has an invalid key; use letters, digits, '-', '_' and '.',
+                            spec.externalService.annotations has an invalid key; use up to 63 letters, digits, '-', '_' and '.',
                             with an optional DNS prefix and '/'
                       additionalProperties: {type: string, maxLength: 4096, description: Annotation value.}
                     loadBalancerClass:

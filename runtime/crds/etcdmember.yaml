@@ -110,7 +110,7 @@ spec:
                       type: integer
                       format: int64
                       minimum: 0
-                      maximum: 9007199254740991
+                      maximum: 281474976710656
                       description: >-
                         Maximum database size in bytes, at which etcd rejects writes until space is freed. 0 means
                         etcd's default of 2 GiB. If unset, a cluster that starts empty gets a quota that fits

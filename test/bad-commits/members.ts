@@ -100,10 +100,10 @@ export const PODS: Section<
   priorityClassName: row('a class that does not exist', 'system-critical', heldBack),
   'additionalMetadata.labels': [
     row('a value with a space', { team: 'data platform' }, refused),
-    row('a name that is too long', LONG_LABEL, heldBack),
+    row('a name that is too long', LONG_LABEL, refused),
   ],
   'additionalMetadata.annotations': row("the AppArmor profile of another chart's container", FOREIGN_PROFILE, heldBack),
-  'podMetadata.labels': row('a name that is too long', LONG_LABEL, heldBack),
+  'podMetadata.labels': row('a name that is too long', LONG_LABEL, refused),
   'podMetadata.annotations': [
     row("the AppArmor profile of another chart's container", FOREIGN_PROFILE, heldBack),
     row('the injection of a sidecar that cannot start', { [INJECT]: 'true' }, rolledBack, { actsOnNewPods: true }),

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { ETCD_OPTIONS } from '../../api/etcd-options.ts';
+import { ETCD_OPTIONS, type EtcdOption } from '../../api/etcd-options.ts';
 import type { EtcdMemberOptions } from '../../api/generated/etcdmember.gen.ts';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.ts';
@@ -171,6 +171,27 @@ for (const version of memberEtcdVersions) {
       assert.doesNotMatch(without.output(), /starting initial corruption check/);
       await without.stop();
     });
+
+    for (const end of ['minimum', 'maximum'] as const) {
+      test(`accepts writes with every number and duration at its ${end}`, async () => {
+        await using bench = await EtcdWorkbench.open();
+        const config = await fullConfig(version, bench.path('data'));
+        const ends = Object.entries<EtcdOption>(ETCD_OPTIONS).flatMap(([name, { schema, range }]) => {
+          const value = schema.type === 'integer' ? schema[end] : range?.[end === 'minimum' ? 0 : 1];
+          return value === undefined ? [] : [[name, value]];
+        });
+        // Beyond these quotas, the API server warns.
+        const options = { ...Object.fromEntries(ends), quotaBackendBytes: end === 'minimum' ? 2 ** 20 : 2 ** 46 };
+        // A new member waits for up to one election timeout, which one version is enough to show.
+        if (version !== memberEtcdVersions[0]) delete options.electionTimeoutMilliseconds;
+        const member = await bench.start(version, 'a', etcdConfigFile({ ...config, options }));
+        await member.waitForLine(/ready to serve client requests/, 60_000);
+        const clients = createEtcdClients();
+        await clients.at({ url: config.clientURL }).put('key', 'value');
+        clients.close();
+        await member.stop('SIGKILL');
+      });
+    }
 
     test("keeps etcd's defaults if the spec sets no options", async () => {
       await using bench = await EtcdWorkbench.open();

@@ -390,6 +390,20 @@ const invalidSpecs: [string, Spec, string, string][] = [
     'spec.networkPolicy.clients[0].ipBlock.cidr',
     'use a value such as 192.0.2.0/24',
   ],
+  ['a long node label', { nodeSelector: { ['a'.repeat(64)]: 'ssd' } }, 'spec.nodeSelector', 'up to 63'],
+  [
+    'a long prefix of an annotation',
+    { podMetadata: { annotations: { [`${'a'.repeat(254)}/b`]: '' } } },
+    'spec.podMetadata.annotations',
+    'invalid key',
+  ],
+  ['a long toleration', { tolerations: [{ key: 'a', value: 'a'.repeat(64) }] }, 'spec.tolerations[0].value', '63'],
+  [
+    'a quota that etcd cannot map',
+    { options: { quotaBackendBytes: 2 ** 48 + 1 } },
+    'spec.options.quotaBackendBytes',
+    'less than or equal',
+  ],
   ['an invalid node label', { nodeSelector: { 'disk type': 'ssd' } }, 'spec.nodeSelector', 'invalid label key'],
   [
     'a spread constraint without a topologyKey',

@@ -315,6 +315,10 @@ export const validTlsSpecs: [string, Spec][] = [
     ...withSuites({ tls: { client: own } }, RSA_SUITE),
   ].map(([form, spec], index): [string, Spec] => [`the cipher suites ${form} that fits its keys (${index})`, spec]),
   ['keepalive pings without TLS', { options: { grpcKeepaliveInterval: '1m', grpcKeepaliveMinTime: '500ms' } }],
+  [
+    'keepalive pings with TLS for the peers only',
+    { tls: { managed: true, plaintextClients: true }, options: { grpcKeepaliveInterval: '1m' } },
+  ],
   ['a keepalive flag with TLS', { tls: { client: own }, extraArgs: { 'grpc-keepalive-interval': '1m' } }],
   ['empty tls and auth', { tls: {}, auth: {} }],
   ['user-provided Secrets for clients and peers', { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],

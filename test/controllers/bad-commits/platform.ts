@@ -94,11 +94,8 @@ const INVALID: Readonly<Record<string, (object: never) => string | undefined>> =
 };
 
 const validate = (object: KubeObject): void => {
-  const { kind = '', metadata: { name, labels = {} } = {} } = object;
-  const long = Object.keys(labels).find((key) => (key.split('/').at(-1) ?? '').length > 63);
-  const cause = long
-    ? `metadata.labels: Invalid value: "${long}": name part must be no more than 63 characters`
-    : INVALID[kind]?.(object as never);
+  const { kind = '', metadata: { name } = {} } = object;
+  const cause = INVALID[kind]?.(object as never);
   if (cause !== undefined) throw new StatusError(422, 'Invalid', `${kind} "${name}" is invalid: ${cause}`);
 };
 
