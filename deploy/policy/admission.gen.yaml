@@ -1440,8 +1440,8 @@ spec:
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
-        ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
+        variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1583,8 +1583,8 @@ spec:
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
-        ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
+        variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -2094,8 +2094,8 @@ spec:
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
-        ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
+        variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -2607,8 +2607,8 @@ spec:
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
-        ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
+        variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -2921,8 +2921,8 @@ spec:
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
-        ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
+        variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -3136,8 +3136,8 @@ spec:
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join(';
-        ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
+        variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -12,5 +12,6 @@ resources:
   - size-policy.yaml
   - change-policy.yaml
   - retention-policy.yaml
+  - mistake-policy.yaml
   - deployment.yaml
   - ../../runtime/crds

@@ -108,8 +108,9 @@ const policyAndBinding = (suffix: string, policy: object, binding: object): obje
   ];
 };
 
+/** The API server starts a warning with "Validation failed", which reads like a rejection. */
 const message = (mode: Mode): string =>
-  `'EtcdPolicy ' + params.metadata.name + '${mode === 'Enforce' ? ' does not allow: ' : ' would not allow in mode Enforce: '}' + variables.problems.join('; ')`;
+  `'${mode === 'Enforce' ? '' : 'accepted, but '}EtcdPolicy ' + params.metadata.name + '${mode === 'Enforce' ? ' does not allow: ' : ' would not allow in mode Enforce: '}' + variables.problems.join('; ')`;
 
 const VARIANTS = {
   enforce: { mode: 'Enforce', failurePolicy: 'Fail' },

@@ -135,10 +135,12 @@ for (const [storage, warning] of [
   });
 }
 
-test('a storage size of a few bytes is accepted with a warning', async () => {
+test('a storage size that is too small for etcd is accepted with a warning', async () => {
   for (const [size, warns] of [
     [8, true],
     ['512m', true],
+    ['8Mi', true],
+    ['256Mi', false],
     ['8Gi', false],
     [8_000_000_000, false],
     [undefined, false],
