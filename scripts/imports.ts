@@ -137,6 +137,8 @@ const ISOLATED: Readonly<Record<string, readonly string[]>> = {
 const LAZY: Readonly<Record<string, readonly string[]>> = {
   'kubectl/simulate/': ['functions/', 'runtime/core/', 'runtime/ports/'],
   'kubectl/lazy.ts': [
+    'runtime/adapters/calendar.ts',
+    'runtime/core/defragmentation/policy.ts',
     'runtime/controllers/preflight.ts',
     'runtime/controllers/template-hash.ts',
     'runtime/core/snapshots/download-pod.ts',

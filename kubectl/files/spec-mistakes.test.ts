@@ -20,6 +20,18 @@ it('says what to write instead of a wrong version or quantity', () => {
       { resources: { requests: { cpu: '0,5' } } },
       'spec.resources.requests.cpu is "0,5", which is not a quantity; write a value such as 500m or 2',
     ],
+    [
+      { options: { quotaBackendBytes: '4Gi' } },
+      'spec.options.quotaBackendBytes is "4Gi", but must be a number of bytes without quotes; write 4294967296',
+    ],
+    [
+      { options: { quotaBackendBytes: '4GB' } },
+      'spec.options.quotaBackendBytes is "4GB", but must be a number of bytes without quotes; write 8589934592 for 8Gi',
+    ],
+    [
+      { options: { logLevel: 'error' } },
+      `spec.options.logLevel is "error", but the operator needs etcd's warnings to diagnose a crash; write warn`,
+    ],
   ];
   for (const [spec, expected] of cases)
     assert.deepEqual(

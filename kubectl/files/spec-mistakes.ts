@@ -7,6 +7,9 @@ import { isRecord } from '../util/fields.ts';
 
 export type Mistake = { readonly path: readonly string[]; readonly message: string };
 
+/** etcd's log levels above the highest that members may have. */
+export const QUIET_LOG_LEVELS = ['error', 'dpanic', 'panic', 'fatal'];
+
 const QUANTITY = /^\+?(\d+(\.\d*)?|\.\d+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?\d{1,2})?$/;
 
 /** Longer values are invalid anyway, and are not quoted in full. */
@@ -40,14 +43,29 @@ export const versionAdvice = (value: unknown): string | undefined => {
   return `is ${shown(value)}; write all three numbers of the release, such as 3.6.16`;
 };
 
+/** Other sizes in the spec are quantities, but this one is etcd's flag. */
+const quotaAdvice = (value: unknown): string | undefined => {
+  if (typeof value !== 'string') return undefined;
+  const bytes = quantityToNumber(value);
+  const example = bytes === undefined ? '8589934592 for 8Gi' : Math.ceil(bytes);
+  return `is ${shown(value)}, but must be a number of bytes without quotes; write ${example}`;
+};
+
+const logLevelAdvice = (value: unknown): string | undefined =>
+  QUIET_LOG_LEVELS.includes(String(value))
+    ? `is ${shown(value)}, but the operator needs etcd's warnings to diagnose a crash; write warn`
+    : undefined;
+
 const adviceFor = (path: readonly string[], value: unknown): string | undefined => {
   const field = path.join('.');
   if (field === 'spec.version') return versionAdvice(value);
+  if (field === 'spec.options.quotaBackendBytes') return quotaAdvice(value);
+  if (field === 'spec.options.logLevel') return logLevelAdvice(value);
   const isResource = path.at(-3) === 'resources' && /^(requests|limits)$/.test(path.at(-2) ?? '');
   return isResource || field === 'spec.storage.size' ? quantityAdvice(value, path.at(-1) === 'cpu') : undefined;
 };
 
-/** Checks the version and the quantities in the spec of an EtcdCluster, or in a patch for it. */
+/** Checks the version, the quantities and some options in the spec of an EtcdCluster, or in a patch for it. */
 export const findSpecMistakes = (value: unknown, path: readonly string[] = ['spec']): Mistake[] => {
   const advice = value === undefined || value === null ? undefined : adviceFor(path, value);
   if (advice !== undefined) return [{ path, message: `${path.join('.')} ${advice}` }];

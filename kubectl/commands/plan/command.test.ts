@@ -55,8 +55,60 @@ describe('kubectl etcd plan', () => {
     assert.match((await runPlan(`${CLUSTER} replicas=2`)).output, /1\. demo-\d is removed and its data is deleted/);
   });
 
+  it('stops at a schedule or time zone with which nothing would run', async () => {
+    const store = 'backup.destination.pvc.claimName=backups';
+    for (const [field, edit] of [
+      ['backup', 'backup.schedule=0 25 * * *'],
+      ['backup', 'backup.schedule=0 0 31 2 *'],
+      ['backup', 'backup.timeZone=Europe/Berln'],
+      ['defragmentation', 'defragmentation.schedule=CRON_TZ=Europe/Berln 0 3 * * *'],
+    ] as const) {
+      const { code, output } = await runAs(
+        harness,
+        plan,
+        { name: CLUSTER, rest: [store, edit] },
+        { withInput: dryRun },
+      );
+      assert.equal(code, 4, output);
+      assert.match(output, new RegExp(`ScheduleInvalid: spec.${field} never runs`));
+    }
+  });
+
+  it('notes a label that no node has', async () => {
+    const notes = async (spec: object, api: Pick<Harness, 'server'> = harness): Promise<string> => {
+      const file = fileWith('other', { version: '3.6.16', ...spec });
+      return (await runAs(api, plan, { options: { filename: 'f' } }, { withInput: dryRun, file })).output;
+    };
+    const spread = (topologyKey: string): object => ({
+      topologySpreadConstraints: [{ maxSkew: 1, topologyKey, whenUnsatisfiable: 'ScheduleAnyway' }],
+    });
+    const requiring = (operator: string): object => {
+      const nodeSelectorTerms = [{ matchExpressions: [{ key: 'zones', operator }] }];
+      return { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } } };
+    };
+    const apart = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: 'zones' }] } };
+    for (const spec of [spread('zones'), { affinity: apart }, { nodeSelector: { zones: 'a' } }, requiring('Exists')])
+      assert.match(await notes(spec), new RegExp(`no node has the label zones that spec.${Object.keys(spec)[0]}`));
+    for (const spec of [spread('kubernetes.io/hostname'), requiring('DoesNotExist')])
+      assert.doesNotMatch(await notes(spec), /no node has/);
+    const unread = await notes(spread('zones'), forbidding(harness, 'list nodes'));
+    assert.match(unread, /whether any node has the labels/);
+    assert.doesNotMatch(unread, /no node has/);
+  });
+
+  it('shows the warning of an admission policy as a note, not as a failure', async () => {
+    const stderr =
+      "Warning: Validation failed for ValidatingAdmissionPolicy 'a' with binding 'a': accepted, but spec.resources has less\n" +
+      "Warning: Validation failed for ValidatingAdmissionPolicy 'etcd-operator-shorter-retention' with binding 'a': simulated\n";
+    const { output } = await runPlan(`${CLUSTER} replicas=5`, {
+      withInput: (args, input) => ({ ...dryRun(args, input), stderr }),
+    });
+    assert.match(output, /^Note +spec.resources has less$/m);
+    assert.doesNotMatch(output, /simulated/);
+  });
+
   it('shows that continuous backup starts without restarting a member', async () => {
-    const edit = 'backup.schedule="@daily" backup.destination.pvc.claimName=backups backup.continuous.keepFor=2d';
+    const edit = 'backup.schedule=@daily backup.destination.pvc.claimName=backups backup.continuous.keepFor=2d';
     assert.match((await runPlan(`${CLUSTER} ${edit}`)).output, /without restarting.*an archiver Pod starts/s);
   });
 

@@ -33,6 +33,7 @@ import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } fr
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import type { ClusterInput, Successors } from '../../lazy.ts';
 import { parseEdit, validateEdit } from './dry-run.ts';
+import { withNodeLabelCheck, withScheduleCheck } from './mistakes.ts';
 import { withNameCheck } from './names.ts';
 import { checkLowerQuota } from './quota.ts';
 import { forecastText } from './text.ts';
@@ -377,7 +378,13 @@ const buildForecast = async (ctx: CommandContext, args: CommandArgs): Promise<Cl
         );
   const remarks = [...validated.warnings, ...result.remarks];
   const forecast = { ...head, ...result, remarks, notShown: [...validated.notShown, ...notShown, ...result.notShown] };
-  return withNameCheck(forecast, etcdCluster?.status?.takenNames ?? [], reader);
+  const checked = await withNodeLabelCheck(
+    await withScheduleCheck(forecast, desired),
+    etcdCluster?.spec,
+    desired,
+    reader,
+  );
+  return withNameCheck(checked, etcdCluster?.status?.takenNames ?? [], reader);
 };
 
 const readEtcdCluster = async (

@@ -49,7 +49,11 @@ export const parseWarnings = (text: string): readonly string[] =>
     // This warning only concerns kubectl's own bookkeeping.
     .filter((warning) => !warning.includes('last-applied-configuration'))
     // The simulation says the same, and knows what EtcdPolicies add.
-    .filter((warning) => !warning.includes('etcd-operator-lasting-change'));
+    .filter((warning) => !/etcd-operator-(lasting-change|shorter-retention)/.test(warning))
+    // The API server starts every warning of an admission policy like an error.
+    .map((warning) =>
+      warning.replace(/^Validation failed for ValidatingAdmissionPolicy \S+ with binding \S+ (accepted, but )?/, ''),
+    );
 
 export type DryRunError =
   /** The API server rejects the edit. */
