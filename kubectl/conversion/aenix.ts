@@ -15,8 +15,11 @@ import {
   isString,
   trackFields,
 } from '../util/fields.ts';
-import { checkQuota, convertFlags } from './flags.ts';
+import { convertFlags, type Flag, type FlagFields, readEnvironment } from './flags.ts';
 import { convertQuantity, DROPPED, limitReplicas, type Reject, takeFields, type Warn } from './manifest.ts';
+import { OLDEST_VERSION } from './members.ts';
+import { convertPodMetadata, whyDropped } from './pod-settings.ts';
+import { createReader } from './reader.ts';
 
 export type Subject = {
   readonly fields: Fields;
@@ -34,8 +37,7 @@ export type Subject = {
 const NOTES: Readonly<Record<string, string>> = {
   'spec.headlessServiceTemplate': `${DROPPED}; members discover each other through a Service that the operator creates`,
   'spec.podDisruptionBudgetTemplate': `${DROPPED}; the operator always keeps a majority of the members running during drains`,
-  'spec.podTemplate.spec.initContainers': `${DROPPED}; etcd is the only container of a member`,
-  'spec.serviceTemplate': `${DROPPED}; clients use the Service that the operator creates. If you need another type, create your own Service`,
+  'spec.serviceTemplate': `${DROPPED}; clients use the Service that the operator creates. For a LoadBalancer or NodePort, set spec.externalService`,
   'spec.storage.volumeClaimTemplate': 'had no effect together with emptyDir and was dropped',
   'spec.storage.volumeClaimTemplate.metadata': `${DROPPED}; use spec.additionalMetadata to set labels and annotations on all objects`,
 };
@@ -44,7 +46,10 @@ export const warnUnconverted = (fields: Fields, warn: Warn, prefix = ''): void =
   for (const path of fields.rest()) {
     const type = fields.expected(path);
     const note = Object.hasOwn(NOTES, path) ? NOTES[path] : undefined;
-    warn(`${prefix}${path}`, type === undefined ? (note ?? DROPPED) : `was dropped, because it must be ${type}`);
+    warn(
+      `${prefix}${path}`,
+      type === undefined ? (note ?? whyDropped(`${prefix}${path}`)) : `was dropped, because it must be ${type}`,
+    );
   }
 };
 
@@ -76,20 +81,27 @@ const convertImage = (container: Fields, at: string, warn: Warn): Pick<EtcdClust
       found === undefined ? `. Its tag is not an etcd version, so set the running version in spec.version` : '';
     warn(`${at}image`, `was ${image} and is now ${repository}:v${version}${sure}`);
   }
-  if (/^3\.[0-4]\./.test(version))
-    warn(`${at}image`, `specifies etcd ${version}, but the operator requires 3.5 or later`);
-  return { version, ...(repository === DEFAULT_REPOSITORY ? {} : { image: { repository } }) };
+  const isTooOld = /^3\.[0-4]\./.test(version);
+  if (isTooOld)
+    warn(
+      `${at}image`,
+      `specifies etcd ${version}, but the operator requires 3.5 or later, so the new cluster runs ${OLDEST_VERSION}`,
+    );
+  return {
+    version: isTooOld ? OLDEST_VERSION : version,
+    ...(repository === DEFAULT_REPOSITORY ? {} : { image: { repository } }),
+  };
 };
 
 const convertContainer = ({
   fields,
   warn,
   reject,
-}: Subject): Pick<EtcdClusterSpec, 'version' | 'image' | 'resources'> => {
+}: Subject): Pick<EtcdClusterSpec, 'version' | 'image' | 'resources'> & { readonly flags: readonly Flag[] } => {
   const path = 'spec.podTemplate.spec.containers';
   const containers = fields.take(path, isList)?.filter(isRecord) ?? [];
   for (const { name } of containers) {
-    if (name !== 'etcd') warn(`${path}[${name}]`, `${DROPPED}; etcd is the only container of a member`);
+    if (name !== 'etcd') warn(`${path}[${name}]`, whyDropped(`${path}[${name}]`));
   }
   const at = `${path}[etcd].`;
   const index = containers.findIndex(({ name }) => name === 'etcd');
@@ -105,8 +117,14 @@ const convertContainer = ({
   };
   const resources = omitUndefined({ requests: quantities('requests'), limits: quantities('limits') });
   const image = convertImage(etcd, at, warn);
+  const reader = createReader(containers[index], {
+    fields: etcd,
+    warn: (field, why) => warn(`${at}${field}`, why),
+    reject: (field, why) => reject([...path.split('.'), index, ...field], why),
+  });
+  const flags = readEnvironment(reader, 'env').map((flag) => ({ ...flag, path: `${at}${flag.path}` }));
   warnUnconverted(etcd, warn, at);
-  return { ...image, ...(Object.keys(resources).length === 0 ? {} : { resources }) };
+  return { ...image, flags, ...(Object.keys(resources).length === 0 ? {} : { resources }) };
 };
 
 const INSTANCE = 'app.kubernetes.io/instance';
@@ -123,11 +141,15 @@ const renameSelectors = <T>(rules: T, { from, to }: Subject): T => {
 };
 
 const convertPodSettings = (subject: Subject) => {
-  const { fields } = subject;
+  const { fields, warn } = subject;
   const at = 'spec.podTemplate.spec';
   const scheduling = takeFields(fields, at, ['affinity', 'topologySpreadConstraints']);
   const same = takeFields(fields, at, ['nodeSelector', 'tolerations', 'priorityClassName', 'imagePullSecrets']);
-  const podMetadata = takeFields(fields, 'spec.podTemplate.metadata', ['labels', 'annotations']);
+  const podMetadata = convertPodMetadata(
+    takeFields(fields, 'spec.podTemplate.metadata', ['labels', 'annotations']) ?? {},
+    { labels: 'spec.podTemplate.metadata.labels', annotations: 'spec.podTemplate.metadata.annotations' },
+    warn,
+  );
   return { ...(scheduling && renameSelectors(scheduling, subject)), ...same, ...omitUndefined({ podMetadata }) };
 };
 
@@ -166,7 +188,12 @@ const ALWAYS_SET: Readonly<Record<string, string>> = { 'auto-compaction-retentio
 /** The old operator's default quota, as a fraction of the volume size. */
 const QUOTA = 0.95;
 
-const convertOptions = ({ fields, warn }: Subject, { storage, limited }: Storage): EtcdClusterSpec['options'] => {
+const convertOptions = (
+  { fields, warn }: Subject,
+  { storage, limited }: Storage,
+  version: string,
+  variables: readonly Flag[],
+): FlagFields => {
   const given = fields.take('spec.options', isRecord) ?? {};
   const volumeBytes = limited ? quantityToNumber(storage.size ?? '') : undefined;
   if (limited && volumeBytes === undefined && given['quota-backend-bytes'] === undefined) {
@@ -188,12 +215,16 @@ const convertOptions = ({ fields, warn }: Subject, { storage, limited }: Storage
     text: String(value),
     path: `spec.options.${name}`,
   }));
-  const options = convertFlags(written, fields.has('spec.security.tls.serverSecret'), warn, ALWAYS_SET);
-  if (options.autoCompactionRetention === undefined) {
+  for (const { name, text, path } of written) {
+    const before = ALWAYS_SET[name] ?? text;
+    if (before !== text) warn(path, `is no longer ignored; the old operator used ${before}`);
+  }
+  const context = { version, size: String(storage.size), hasClientTls: fields.has('spec.security.tls.serverSecret') };
+  const converted = convertFlags([...written, ...variables], context, warn);
+  if (converted.options?.autoCompactionRetention === undefined) {
     warn('spec.options.auto-compaction-retention', 'is not set in the new object, so the cluster never compacts');
   }
-  checkQuota(options, volumeBytes === undefined ? undefined : storage.size, 'spec.options.quota-backend-bytes', warn);
-  return options;
+  return converted;
 };
 
 /** Handles a cluster that used peer-auto-tls. Returns the name of the peer Secret if the new members need one. */
@@ -275,13 +306,14 @@ export const convertClusterSpec = (subject: Subject): Readonly<Record<string, un
   const restores = Object.keys(source).length > 0;
   if (restores) warn(restore, 'makes the new cluster start from this snapshot, not from the current data');
   const stored = convertStorage(subject, restores || replicas === 0);
-  const { version, image, resources } = convertContainer(subject);
+  const { version, image, resources, flags } = convertContainer(subject);
   return {
     replicas,
     version,
     ...omitUndefined({ image }),
     storage: stored.storage,
-    ...omitUndefined({ resources, options: convertOptions(subject, stored) }),
+    ...omitUndefined({ resources }),
+    ...convertOptions(subject, stored, version, flags),
     ...convertPodSettings(subject),
     ...convertSecurity(subject),
     ...(subject.takesOver ? { takeover: buildTakeover(subject) } : {}),

@@ -41,16 +41,14 @@ export const takeFields = (
 
 /** Metadata that the API server sets, which is not part of the desired state. */
 const SERVER_FIELDS = ['uid', 'resourceVersion', 'generation', 'creationTimestamp', 'managedFields', 'selfLink'];
-/**
- * With these annotations, kubectl, Helm or Argo CD would mistake the new object for the old one and might delete it.
- */
-const TOOL_ANNOTATIONS = /^(kubectl\.kubernetes\.io|meta\.helm\.sh|argocd\.argoproj\.io)\//;
+/** With these keys, kubectl, Helm or Argo CD would mistake the new object for the old one and might delete it. */
+export const TOOL_KEYS = /^(kubectl\.kubernetes\.io|meta\.helm\.sh|argocd\.argoproj\.io)\//;
 
 export const convertMetadata = (fields: Fields, name: string): Manifest['metadata'] => {
   takeFields(fields, 'metadata', SERVER_FIELDS);
   fields.take('status', isRecord);
   const { annotations = {}, ...others } = takeFields(fields, 'metadata', ['namespace', 'labels', 'annotations']) ?? {};
-  const own = Object.entries(annotations as object).filter(([key]) => !TOOL_ANNOTATIONS.test(key));
+  const own = Object.entries(annotations as object).filter(([key]) => !TOOL_KEYS.test(key));
   return { name, ...others, ...(own.length === 0 ? {} : { annotations: Object.fromEntries(own) }) };
 };
 

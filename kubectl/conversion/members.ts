@@ -15,7 +15,7 @@ export type OldCluster = Reader & {
 };
 
 /** The oldest supported minor version, which is the only one that can join 3.4 members. */
-const OLDEST_VERSION = '3.5.35';
+export const OLDEST_VERSION = '3.5.35';
 const DEFAULT_VERSION = '3.6.16';
 
 /** Large enough for etcd's default quota. */
@@ -153,8 +153,6 @@ type CertificateNeed = {
   readonly oldNames?: readonly string[];
   readonly anyCA?: boolean;
 };
-
-export const SECURITY_CONTEXT_NOTE = 'members always run as a non-root user under the restricted Pod Security Standard';
 
 export const checkNewName = ({ from, to, takesOver, reject }: OldCluster, path: string): void => {
   if (takesOver && from === to)

@@ -5,6 +5,7 @@
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { type Fields, isQuantity, isRecord, trackFields } from '../util/fields.ts';
 import { convertQuantity, DROPPED, type Reject, type Warn } from './manifest.ts';
+import { whyDropped } from './pod-settings.ts';
 
 export type Json = Readonly<Record<string, unknown>>;
 
@@ -103,7 +104,7 @@ export const createReader = (
     warnRest: (notes) => {
       for (const path of fields.rest()) {
         const note = notes.find(([pattern]) => pattern.test(path))?.[1];
-        warn(path, note === undefined ? DROPPED : `${DROPPED}; ${note}`);
+        warn(path, note === undefined ? whyDropped(path) : `${DROPPED}; ${note}`);
       }
     },
   };

@@ -36,9 +36,10 @@ export const clusterText = (page: Page, report: ClusterReport, toYaml: (object: 
   // Adopted members still run in the old objects.
   const removal = mode === 'InPlace' ? 'Remove from Git, not from the cluster' : 'Remove from Git, if still there';
   const isInGit = stage === 'Done' && git !== undefined;
+  // The manifests fill several screens, which would bury the result of a run that has just changed something.
+  const hasRun = seconds !== undefined;
   return [
-    // The manifests fill several screens, so they come before the result.
-    ...(isInGit ? [...manifests, ''] : []),
+    ...(isInGit && !hasRun ? [...manifests, ''] : []),
     colourize(page, 'bold', `${namespace}/${name}${from}${to}`),
     ...labelled(page, stage, says, stage === 'Refused' || stage === 'Failed' ? 'bad' : undefined),
     ...labelled(page, 'Time', time),
@@ -55,7 +56,9 @@ export const clusterText = (page: Page, report: ClusterReport, toYaml: (object: 
       : []),
     ...(isInGit
       ? labelled(page, 'Git', [
-          'Commit the manifests above.',
+          hasRun
+            ? `Commit the manifests that this prints: kubectl etcd migrate ${name} -n ${namespace}`
+            : 'Commit the manifests above.',
           ...(git.remove.length === 0 ? [] : [`${removal}: ${git.remove.join(', ')}.`]),
         ])
       : []),

@@ -76,6 +76,31 @@ const CASES: readonly (readonly [behaviour: string, values: string, output: RegE
     'COMPUTED VALUES:\netcd:\n  persistence: {size: 8GB}',
     /^f:3: Values: etcd\.persistence\.size/,
   ],
+  [
+    "applies Milvus's defaults to values that do not mention etcd",
+    'attu: {enabled: true}',
+    /replicas: 3.*mode: revision/is,
+  ],
+  ['applies the defaults of the parent that is named', 'null', /APISIX chart.*Retention: 1h\n$/s, { parent: 'apisix' }],
+  ['applies none on request', 'attu: {}\netcd: {replicaCount: 1}', /may lack defaults.*auth:\n/s, { parent: 'none' }],
+  ['finds a parent in an umbrella chart', 'milvus: {etcd: {replicaCount: 5}}', /milvus\.etcd got.*replicas: 5/s],
+  [
+    "prefers an umbrella chart's own etcd to that of a parent",
+    'apisix: {etcd: {enabled: false}}\netcd: {replicaCount: 5}',
+    /may lack defaults.*replicas: 5/s,
+  ],
+  ["lets a list replace the parent's", 'attu: {}\netcd: {extraEnvVars: []}', /^(?!.*quotaBackendBytes).*revision/s],
+  ["lets null remove a parent's default", 'apisix: {}\netcd: {replicaCount: null}', /replicas: 1\n/],
+  [
+    'keeps authentication that the values enable',
+    'attu: {}\netcd: {auth: {rbac: {enabled: true}}}',
+    /auth:\n +enabled: true/,
+  ],
+  [
+    'assumes nothing about complete values',
+    'attu: {}\netcd: {clusterDomain: cluster.local, nameOverride: ""}',
+    /^(?!.*--all)/s,
+  ],
   ['rejects a disabled subchart', 'etcd: {enabled: false}', /^f:1: .*runs no etcd/],
   ['rejects an unknown preset', 'resourcesPreset: huge', /^f:1: .*must be one of none, nano/],
   ['rejects an invalid name', '{}', /^f:1: .*--release results in the name/, { release: 'My.Shop' }],
@@ -96,6 +121,7 @@ for (const [behaviour, values, expected, options] of CASES) {
 }
 
 test('refuses input that is not the values of one etcd release', async () => {
+  await assert.rejects(run('{}', { parent: 'dify' }), /--parent must be/);
   await assert.rejects(run(''), /contains no manifests/);
   await assert.rejects(run('image: {repository: bitnami/redis, tag: 7.2.0}', { release: undefined }), /--release NAME/);
   await assert.rejects(run('replicaCount: 1\n---\nreplicaCount: 3'), /Both f:1 and f:3/);

@@ -23,7 +23,7 @@ const findValues = async (
   );
   if (hasManifests && isRequested)
     throw new CommandError(
-      '--release applies only to chart values, but the input has manifests. Convert them separately.',
+      '--release applies only to chart values, as does --parent, but the input has manifests. Convert them separately.',
     );
   if (hasManifests) return undefined;
   const [first, second] = objects.filter(({ value }) => value.kind === undefined && value.apiVersion === undefined);
@@ -41,6 +41,10 @@ export const convert: Command = {
     { flags: '-f, --filename <file>', description: 'YAML or JSON file, directory, or - for stdin' },
     { flags: '--ending <text>', description: 'Suffix to append to cluster names (defaults to -new)' },
     { flags: '--release <name>', description: 'Helm release that the Bitnami chart values belong to' },
+    {
+      flags: '--parent <chart>',
+      description: 'Chart that has etcd as a subchart: apisix, milvus or none (defaults to a guess)',
+    },
     { flags: '--takeover', description: 'Configure the new clusters to take over the running ones and their data' },
   ],
   helpFooter: `
@@ -50,8 +54,12 @@ that was dropped or has a different meaning.
 Examples:
   kubectl etcd convert -f old.yaml > new.yaml
   helm get values mydb --all | kubectl etcd convert --release mydb -f -`,
-  run: async (ctx, { options: { filename, ending = '-new', takeover, release } }) => {
+  run: async (ctx, { options: { filename, ending = '-new', takeover, release, parent } }) => {
     if (filename === undefined) throw new CommandError('No input file. Usage: kubectl etcd convert -f FILE');
+    if (parent !== undefined && parent !== 'apisix' && parent !== 'milvus' && parent !== 'none')
+      throw new CommandError(
+        '--parent must be apisix, milvus or none. For another chart, convert the output of helm get values --all.',
+      );
     const { parseObjects, parseFirstDocument } = await import('../../files/parse.ts');
     const { COREOS_VERSION, OLD_VERSION, convertObjects, convertValues, normalizeHelmOutput } = await import(
       '../../lazy.ts'
@@ -66,7 +74,7 @@ Examples:
     };
     const files = await ctx.readFiles(String(filename));
     const objects = files.flatMap(({ name, text }) => parseObjects({ name, text: normalizeHelmOutput(text) }));
-    const values = await findValues(objects, release !== undefined);
+    const values = await findValues(objects, (release ?? parent) !== undefined);
     const [suffix, takesOver] = [String(ending), takeover === true];
     const { manifests, warnings, errors } =
       values === undefined
@@ -75,7 +83,7 @@ Examples:
             suffix,
             takesOver,
           )
-        : convertValues(values.value, { release: release?.toString(), suffix, takesOver, parseYaml });
+        : convertValues(values.value, { release: release?.toString(), parent, suffix, takesOver, parseYaml });
     const messages =
       errors.length === 0
         ? warnings

@@ -138,11 +138,16 @@ describe('kubectl etcd migrate', () => {
     const { output } = await world.run({ apply: true, backupPvcClaim: 'backups' }, { answer: () => 'yes' });
     assert.match(
       output,
-      /^Time +\d+ s, of which 5 s for the snapshot\nGit +Commit the manifests above.\n +Remove from Git, not from the cluster: PodDisruptionBudget mydb, StatefulSet mydb, etcd in\s+Helm\s+release\s+mydb/m,
+      /^Time +\d+ s, of which 5 s for the snapshot\nGit +Commit the manifests that this prints: kubectl etcd migrate mydb -n team-a\n +Remove from Git, not from the cluster: PodDisruptionBudget mydb, StatefulSet mydb, etcd in\s+Helm\s+release\s+mydb/m,
     );
-    assert.match(output, new RegExp(`clusterID: ${CLUSTER_ID}.*name: mydb-headless`, 's'));
+    assert.equal(output.match(/^kind: /gm)?.length, 1, 'only the EtcdCluster of the plan');
+    const { output: manifests } = await world.run({}, {}, 'mydb');
+    assert.match(
+      manifests,
+      new RegExp(`clusterID: ${CLUSTER_ID}.*name: mydb-headless.*Commit the manifests above`, 's'),
+    );
     assert.doesNotMatch(output, /old volumes are no longer used/);
-    assert.doesNotMatch(output, new RegExp(`keepOldMembers|${btoa('secret')}`));
+    assert.doesNotMatch(output + manifests, new RegExp(`keepOldMembers|${btoa('secret')}`));
   });
 
   it('allows the old objects to be pruned after a join', async () => {
@@ -277,12 +282,9 @@ describe('kubectl etcd migrate', () => {
   });
 
   it('reads flags from a script, and warns about what it drops', async () => {
-    const args = ['exec etcd --quota-backend-bytes "8000000000" \\\n --enable-pprof \\\n --log-level=warn'];
+    const args = ['exec etcd --quota-backend-bytes "8000000000" \\\n --enable-v2 \\\n --log-level=warn'];
     const world = await worldWith(plainWith({ command: ['sh', '-c'], args }), withSidecar);
-    assert.match(
-      String((await world.apply({}, 'mydb')).warnings),
-      /containers \(app\) stop.*--enable-pprof has no equivalent/,
-    );
+    assert.match(String((await world.apply({}, 'mydb')).warnings), /containers \(app\) stop.*--enable-v2 was dropped/);
     assert.deepEqual(specOf(world).options, { quotaBackendBytes: 8e9, logLevel: 'warn' });
   });
 

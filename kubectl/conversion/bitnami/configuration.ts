@@ -1,10 +1,10 @@
 /** Collects the etcd flags that chart values set. */
 
-import { parseFlag } from '../../../api/etcd-options.ts';
 import { isBoolean, isList, isNumber, isQuantity, isRecord, isString } from '../../util/fields.ts';
-import { type Flag, readEnvironment } from '../flags.ts';
+import { type Flag, parseArguments, readEnvironment } from '../flags.ts';
+import { takesDuration } from '../nearest.ts';
 import { isBlank, type Reader } from '../reader.ts';
-import { startsEtcd, unsetsPassword } from './preparation.ts';
+import { startsEtcd } from './preparation.ts';
 
 /** Returns undefined for invalid YAML. */
 export type ParseYaml = (text: string) => unknown;
@@ -35,13 +35,11 @@ const readArguments = ({ takeUnchecked, warn }: Reader): Flag[] => {
     warn(command.length > 0 ? 'command' : 'args', UNREAD);
     return [];
   }
-  return words.flatMap((word, index) => {
-    const [, name, value] = /^--?([a-z][-a-z0-9]*)(?:[= ](.*))?$/s.exec(word) ?? [];
-    if (name === undefined || (index === 1 && unsetsPassword(words))) return [];
-    const next = words[index + 1];
-    const text = value ?? (next === undefined || next.startsWith('-') ? 'true' : next);
-    return [{ name, text, path: `${index < command.length ? 'command' : 'args'}[--${name}]` }];
-  });
+  return parseArguments(words).map(({ name, text, index }) => ({
+    name,
+    text,
+    path: `${index < command.length ? 'command' : 'args'}[--${name}]`,
+  }));
 };
 
 const readFile = ({ peek, ignore, warn }: Reader, parseYaml: ParseYaml): Flag[] => {
@@ -62,16 +60,12 @@ const readFile = ({ peek, ignore, warn }: Reader, parseYaml: ParseYaml): Flag[] 
     .filter(([, value]) => !isBlank(value))
     .map(([name, value]) => {
       // The file holds durations in nanoseconds.
-      const isDuration = isNumber(value) && parseFlag(name, '')?.option.encode !== undefined;
-      return { name, text: isDuration ? formatNanoseconds(value) : String(value), path: `${at}[${name}]` };
+      return {
+        name,
+        text: isNumber(value) && takesDuration(name) ? `${value}ns` : String(value),
+        path: `${at}[${name}]`,
+      };
     });
-};
-
-const formatNanoseconds = (value: number): string => {
-  const [unit, size] = Object.entries({ h: 3_600e9, m: 60e9, s: 1e9 }).find(
-    ([, unitSize]) => value % unitSize === 0,
-  ) ?? ['ms', 1e6];
-  return `${value / size}${unit}`;
 };
 
 /** In ascending order of precedence. */

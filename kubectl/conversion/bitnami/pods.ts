@@ -1,6 +1,7 @@
 /** Converts the chart's values for the resources, placement and metadata of Pods. */
 import { isList, isRecord, isString } from '../../util/fields.ts';
 import { buildMemberAffinity, convertResources, convertRules, type OldCluster, type PodLabels } from '../members.ts';
+import { convertPodMetadata } from '../pod-settings.ts';
 import { isBlank, type Json, nonEmpty } from '../reader.ts';
 
 /** The presets of Bitnami's common chart. */
@@ -90,6 +91,10 @@ export const convertPodSettings = (old: OldCluster, chartLabels: PodLabels['old'
     priorityClassName: take('priorityClassName', isString),
     imagePullSecrets: convertPullSecrets(old),
     additionalMetadata: nonEmpty({ labels: common, annotations: takeStrings('commonAnnotations') }),
-    podMetadata: nonEmpty({ labels: own, annotations: takeStrings('podAnnotations') }),
+    podMetadata: convertPodMetadata(
+      { labels: own, annotations: takeStrings('podAnnotations') },
+      { labels: 'podLabels', annotations: 'podAnnotations' },
+      old.warn,
+    ),
   };
 };

@@ -2,20 +2,23 @@
 
 import { API_VERSION, MAX_CLUSTER_NAME_LENGTH, PORTS, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { isBoolean, isRecord, isString, withoutNulls } from '../../util/fields.ts';
-import { buildOptions } from '../flags.ts';
+import { isBoolean, isString, withoutNulls } from '../../util/fields.ts';
+import { convertFlags } from '../flags.ts';
 import { type Conversion, type InputError, limitReplicas, type Manifest } from '../manifest.ts';
-import { checkNewName, convertVersion, type OldCluster, SECURITY_CONTEXT_NOTE } from '../members.ts';
+import { checkNewName, convertVersion, type OldCluster } from '../members.ts';
 import { createReader, isBlank, type Json, type Notes, type Reader, valueAt } from '../reader.ts';
 import { type ParseYaml, readFlags } from './configuration.ts';
 import { convertBackup, convertBootstrap, convertDefragmentation, convertStorage } from './data.ts';
 import { withoutDefaults } from './defaults.ts';
+import { findSubchart, type ParentName, type Subchart } from './parents.ts';
 import { convertPodResources, convertPodSettings } from './pods.ts';
 import { PREPARATION } from './preparation.ts';
 import { convertNetworkPolicy, convertSecurity } from './security.ts';
 
 type Settings = {
   readonly release: string | undefined;
+  /** The chart that has etcd as a subchart, if the user names it. */
+  readonly parent: ParentName | 'none' | undefined;
   readonly suffix: string;
   readonly takesOver: boolean;
   readonly parseYaml: ParseYaml;
@@ -27,9 +30,6 @@ const NOTES: Notes = [
     'members run the upstream etcd image. To pull it from a mirror, set spec.image.repository',
   ],
   [/^image\.digest$/, 'members run the upstream etcd image, selected by tag'],
-  [/^(podS|containerS|s)ecurityContext$/, SECURITY_CONTEXT_NOTE],
-  [/Probe$/, 'the operator sets the probes'],
-  [/^(sidecars|initContainers)$/, 'you cannot add containers to a member'],
   [
     /^service$/,
     `clients use the operator's Service on port ${PORTS.client}. For a LoadBalancer or NodePort, set spec.externalService`,
@@ -45,10 +45,6 @@ const NOTES: Notes = [
 /** `helm get values` starts with a heading, and prints `null` for a release that overrides nothing. Keeps line numbers. */
 export const normalizeHelmOutput = (text: string): string =>
   text.replace(/^(USER-SUPPLIED|COMPUTED) VALUES:/, '').replace(/^(\s*)null\s*$/, '$1{}');
-
-/** The chart itself had a key `etcd`, with this one value, before version 6. */
-const findSubchart = ({ etcd }: Json): Json | undefined =>
-  isRecord(etcd) && Object.keys(etcd).some((key) => key !== 'initialClusterState') ? etcd : undefined;
 
 const TYPICAL_KEYS = [
   'replicaCount',
@@ -68,7 +64,7 @@ const TYPICAL_KEYS = [
 
 /** Values have no marker, so this is a guess. */
 export const looksLikeValues = (document: Json): boolean => {
-  const values = findSubchart(document) ?? document;
+  const values = findSubchart(document)?.values ?? document;
   const repository = String(valueAt(values, 'image.repository') ?? 'etcd');
   return repository.includes('etcd') && TYPICAL_KEYS.some((path) => valueAt(values, path) !== undefined);
 };
@@ -134,7 +130,7 @@ const convertRelease = (reader: Reader, settings: Settings): Manifest => {
     version,
     storage,
     resources: convertPodResources(old),
-    options: buildOptions([...flags, ...readFlags(old, parseYaml)], context, old.warn),
+    ...convertFlags([...flags, ...readFlags(old, parseYaml)], context, old.warn),
     ...convertPodSettings(old, labels),
     tls,
     auth,
@@ -148,25 +144,30 @@ const convertRelease = (reader: Reader, settings: Settings): Manifest => {
   return { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata: omitUndefined({ name: to, namespace }), spec };
 };
 
+/** Says which defaults were assumed for values that may be only the user's overrides. */
+const describeDefaults = ({ path, parent }: Subchart): string =>
+  parent === undefined
+    ? `Values: ${path.join('.')} may lack defaults that the parent chart sets, such as turning authentication off. To include them, convert the output of helm get values --all, or pass --parent for APISIX or Milvus.`
+    : `Values: ${path.join('.')} got the defaults of the current ${parent.title} chart. For those of your version, convert the output of helm get values --all. If this is another chart, pass --parent none.`;
+
 export const convertValues = (input: Json, settings: Settings): Conversion => {
-  const document = withoutNulls(input);
-  const subchart = findSubchart(document);
+  const subchart = findSubchart(input, settings.parent);
   const locate = (path: InputError['path']): InputError['path'] =>
-    subchart === undefined || /^(global\b|--)/.test(String(path[0])) ? path : ['etcd', ...path];
+    subchart === undefined || /^(global\b|--)/.test(String(path[0])) ? path : [...subchart.path, ...path];
   const describe = (path: InputError['path'], why: string): string => `Values: ${locate(path).join('.')} ${why}.`;
   const warnings = new Set<string>();
   const errors: InputError[] = [];
-  const reader = createReader(withoutDefaults(subchart === undefined ? document : inheritGlobals(document, subchart)), {
+  const values = withoutNulls(subchart === undefined ? input : inheritGlobals(input, subchart.values));
+  const reader = createReader(withoutDefaults(values), {
     warn: (path, why) => void warnings.add(describe([path], why)),
     reject: (path, why) => void errors.push({ object: 0, path: locate(path), message: describe(path, why) }),
     hasTemplates: true,
   });
   if (reader.take('enabled', isBoolean) === false) reader.reject(['enabled'], 'is false, so this release runs no etcd');
-  // Hardly anyone overrides this value, so it marks a complete set.
-  if (subchart !== undefined && subchart.clusterDomain === undefined)
-    warnings.add(
-      'Values: etcd may lack defaults that the parent chart sets. To include them, convert the output of helm get values --all.',
-    );
+  reader.ignore(...(subchart?.parent?.clientValues ?? []));
+  // Hardly anyone overrides both values, so they mark a complete set.
+  if (subchart !== undefined && !('clusterDomain' in subchart.values && 'nameOverride' in subchart.values))
+    warnings.add(describeDefaults(subchart));
   const manifest = convertRelease(reader, settings);
   return { manifests: [manifest], warnings: [...warnings], errors };
 };

@@ -4,7 +4,7 @@ import { DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { isBoolean, isList, isRecord, isString } from '../../util/fields.ts';
-import { buildOptions, readEnvironment } from '../flags.ts';
+import { convertFlags, readEnvironment } from '../flags.ts';
 import { limitReplicas } from '../manifest.ts';
 import {
   buildMemberAffinity,
@@ -17,6 +17,7 @@ import {
   requestCertificate,
   type SecretRef,
 } from '../members.ts';
+import { convertPodMetadata } from '../pod-settings.ts';
 import { type Json, nonEmpty } from '../reader.ts';
 
 const DEFAULT_VERSION = '3.2.13';
@@ -46,7 +47,11 @@ const convertPod = (old: OldCluster): Json => {
     nodeSelector: takeStrings('spec.pod.nodeSelector'),
     tolerations: take('spec.pod.tolerations', isList),
     priorityClassName: take('spec.pod.priorityClassName', isString),
-    podMetadata: nonEmpty({ labels, annotations: takeStrings('spec.pod.annotations') }),
+    podMetadata: convertPodMetadata(
+      { labels, annotations: takeStrings('spec.pod.annotations') },
+      { labels: 'spec.pod.labels', annotations: 'spec.pod.annotations' },
+      old.warn,
+    ),
   };
 };
 
@@ -95,7 +100,7 @@ export const convertClusterSpec = (old: OldCluster): Json => {
     suspend,
     storage,
     resources: convertResources(old, 'spec.pod.resources'),
-    options: buildOptions(readEnvironment(old, 'spec.pod.etcdEnv'), context, warn),
+    ...convertFlags(readEnvironment(old, 'spec.pod.etcdEnv'), context, warn),
     ...convertPod(old),
     tls,
     takeover: takesOver ? { service: from } : undefined,

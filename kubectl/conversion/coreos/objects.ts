@@ -2,7 +2,6 @@
 import { API_VERSION } from '../../../api/names.ts';
 import { isString } from '../../util/fields.ts';
 import { convertMetadata, type Manifest } from '../manifest.ts';
-import { SECURITY_CONTEXT_NOTE } from '../members.ts';
 import type { Json, NamedReader, Notes } from '../reader.ts';
 import { convertBackup } from './backup.ts';
 import { convertClusterSpec } from './cluster.ts';
@@ -12,7 +11,6 @@ export const COREOS_VERSION = 'etcd.database.coreos.com/v1beta2';
 export const COREOS_KINDS: readonly string[] = ['EtcdCluster', 'EtcdBackup', 'EtcdRestore'];
 
 const NOTES: Notes = [
-  [/^spec\.pod\.securityContext/, SECURITY_CONTEXT_NOTE],
   [/^spec\.tls/i, 'connections use plaintext unless the new spec.tls covers them. Only spec.TLS.static is converted'],
   [/^spec\.backup$/, 'the new cluster has no backups until you set its spec.backup'],
   [/^spec\.restore$/, 'to start from a snapshot, set spec.bootstrap.restore'],

@@ -1,5 +1,7 @@
 /** Reads how etcd is configured from a Pod spec. */
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.js';
+import { startsEtcd } from '../../conversion/bitnami/preparation.ts';
+import { flagOfVariable, parseArguments } from '../../conversion/flags.ts';
 import { find, type Objects } from './objects.ts';
 
 export type SecretKey = { readonly name: string; readonly key: string };
@@ -9,6 +11,8 @@ export type EtcdProcess = {
   readonly container: Container;
   /** From the command line, an inline script and `ETCD_*` variables, without the leading hyphens. */
   readonly flags: Readonly<Record<string, string>>;
+  /** A value is undefined if it comes from the Pod itself, or from an object that does not exist. */
+  readonly variables: readonly { readonly name: string; readonly value: string | undefined }[];
 };
 
 const hasKey = (objects: Objects, { name, key }: SecretKey): boolean =>
@@ -25,6 +29,14 @@ export const etcdContainer = (pod: PodSpec | undefined): Container | undefined =
 
 export const imageVersion = (container: Container | undefined): string | undefined =>
   /:v?(3\.\d+\.\d+)(?![\d.])[^/]*$/.exec(container?.image ?? '')?.[1];
+
+const scriptArguments = (script: string): { name: string; text: string }[] =>
+  [...script.matchAll(/(?:^|\s)--([a-z][a-z\d-]*)(?:(?:=| +(?![-\\]))(\S+))?/g)].map(
+    ([, name = '', text = 'true']) => ({
+      name,
+      text: text.replaceAll(/["']/g, ''),
+    }),
+  );
 
 export const readProcess = (objects: Objects, pod: PodSpec | undefined): EtcdProcess | undefined => {
   const container = etcdContainer(pod);
@@ -46,14 +58,20 @@ export const readProcess = (objects: Objects, pod: PodSpec | undefined): EtcdPro
       value: value ?? configMap(ref?.name)[ref?.key ?? ''] ?? secret(secretKeyRef?.name)[secretKeyRef?.key ?? ''],
     })),
   ];
-  const given = commandLine(container).matchAll(/(?:^|\s)--([a-z][a-z\d-]*)(?:(?:=| +(?![-\\]))(\S+))?/g);
+  const words = [...(container.command ?? []), ...(container.args ?? [])];
+  // In a script, a word with one hyphen is more likely an option of the shell or of another program.
+  const given = startsEtcd(words) ? parseArguments(words) : scriptArguments(commandLine(container));
   const flags = Object.fromEntries([
-    ...variables
-      .filter(({ name, value }) => name.startsWith('ETCD_') && value)
-      .map(({ name, value }) => [name.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-'), value]),
-    ...[...given].map(([, flag, value = 'true']) => [flag, value.replaceAll(/["']/g, '')]),
+    ...variables.flatMap(({ name, value }) => (value && flagOfVariable(name) ? [[flagOfVariable(name), value]] : [])),
+    ...given.map(({ name, text }) => [name, text]),
   ]);
-  return { pod, container, flags };
+  return { pod, container, flags, variables };
+};
+
+/** The settings in `--auth-token=jwt,priv-key=FILE,...`. Undefined for other tokens. */
+export const tokenOptions = ({ flags }: EtcdProcess): EtcdProcess['flags'] | undefined => {
+  const [type, ...pairs] = flags['auth-token']?.split(',') ?? [];
+  return type === 'jwt' ? Object.fromEntries(pairs.map((pair) => pair.split('='))) : undefined;
 };
 
 export const isOn = ({ flags }: EtcdProcess, flag: string): boolean => /^(true|t|1)$/i.test(flags[flag] ?? '');

@@ -1,6 +1,11 @@
 /** Keeps clients, old members and new members connected: the old Services and NetworkPolicies. */
 import type { ServicePort } from 'kubernetes-types/core/v1.js';
-import type { NetworkPolicyPeer, NetworkPolicySpec } from 'kubernetes-types/networking/v1.js';
+import type {
+  NetworkPolicyIngressRule,
+  NetworkPolicyPeer,
+  NetworkPolicyPort,
+  NetworkPolicySpec,
+} from 'kubernetes-types/networking/v1.js';
 import { adoptedVoterSelector, clusterLabels, PORTS, snapshotSelector } from '../../../api/names.ts';
 import { matchesSelector, type Selector } from '../../../api/selectors.ts';
 import { replacing } from '../../util/merge-patch.ts';
@@ -67,6 +72,25 @@ export const planServices = (p: Planning, etcd: EtcdProcess, pods: Pods, headles
       }),
     ];
   });
+
+/** The ports on which the old members serve their metrics without TLS, as new members do on their metrics port. */
+const openMetricsPorts = ({ flags }: EtcdProcess): number[] =>
+  [flags['listen-metrics-urls'], flags['cert-file'] === undefined ? `http://:${PORTS.client}` : undefined]
+    .flatMap((urls) => urls?.split(',') ?? [])
+    .flatMap((url) => /^http:.*:(\d+)/.exec(url)?.[1] ?? [])
+    .map(Number);
+
+/** Whoever may read the metrics of the old members may read those of the new ones. */
+const metricsRules = (etcd: EtcdProcess, policies: readonly Live<'networkPolicy'>[]): NetworkPolicyIngressRule[] => {
+  const covers = ({ port, endPort }: NetworkPolicyPort): boolean => {
+    const first = Number(portNumber(etcd, port ?? 0));
+    return port === undefined || openMetricsPorts(etcd).some((open) => open >= first && open <= (endPort ?? first));
+  };
+  return policies
+    .flatMap(({ spec }) => spec?.ingress ?? [])
+    .filter(({ ports = [] }) => ports.length === 0 || ports.some(covers))
+    .map((rule) => ({ ...rule, ports: [tcpPort(PORTS.metrics)] }));
+};
 
 /**
  * New members get copies of the policies that cover the old ones, and both admit each other and the operator. A
@@ -136,10 +160,16 @@ export const planNetworkPolicies = (
     }),
     ...(policyTypes.includes('Egress') && { egress: [{ to: members, ports }] }),
   };
+  const scrapers = metricsRules(etcd, covering);
+  if (rules.ingress !== undefined && scrapers.length === 0)
+    p.warn(
+      `NetworkPolicies keep Prometheus from the metrics of new members. Admit it to port ${PORTS.metrics} in NetworkPolicy ${p.target}-new-pods.`,
+    );
+  const ofNew = { ...rules, ...(rules.ingress && { ingress: [...rules.ingress, ...scrapers] }) };
   const openings =
     covering.length === 0
       ? []
-      : [policy('old-pods', { podSelector: old, ...rules }), policy('new-pods', { podSelector: fresh, ...rules })];
+      : [policy('old-pods', { podSelector: old, ...rules }), policy('new-pods', { podSelector: fresh, ...ofNew })];
   return {
     manifests: [...copies, ...ofClients, ...openings],
     used: covering.map((policy) => idOf('networkPolicy', policy)),

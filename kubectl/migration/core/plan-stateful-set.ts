@@ -2,6 +2,7 @@
 import { clientServiceName, withNameSuffix } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { KubeObject, Stored } from '../../../runtime/ports/kube.ts';
+import { limitReplicas } from '../../conversion/manifest.ts';
 import { convert } from '../../conversion/objects.ts';
 import { applyMergePatch } from '../../util/merge-patch.ts';
 import type { Found } from './discover.ts';
@@ -175,9 +176,10 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
   const security = planSecurity(p, etcd, aenix);
   const oldSchedules = all(objects, 'aenixSchedule').filter(({ spec }) => aenix && spec.clusterRef?.name === name);
   const { inline, schedules } = convertSchedules(p, oldSchedules);
-  const patches = [{ replicas, version, storage: storageOf(volumes) }, security.spec, inline, overrides];
+  const size = limitReplicas(replicas, 'replicas', (path, why) => p.warn(`${path} ${why}.`));
+  const patches = [{ replicas: size, version, storage: storageOf(volumes) }, security.spec, inline, overrides];
   const patched = (base: Json): Json => patches.reduce(applyMergePatch, base);
-  const spec = patched(aenix === undefined ? statefulSetSpec(p, etcd, pods, patched({})) : aenixSpec(p, aenix));
+  const spec = patched(aenix === undefined ? statefulSetSpec(p, set, etcd, pods, patched({})) : aenixSpec(p, aenix));
   const isChanged = spec.replicas !== replicas || (running !== undefined && spec.version !== running);
   const mode = chooseMode(
     p,

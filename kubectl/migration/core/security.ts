@@ -1,7 +1,7 @@
 /** Carries TLS and authentication over to the new spec. Neither is weakened without the user's consent. */
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Provided, peerFromNewCA, planClientTls, successorOf, supplied } from './certificates.ts';
-import { type EtcdProcess, isOn, secretOf, secretOfVariable } from './etcd-process.ts';
+import { type EtcdProcess, isOn, secretOf, secretOfVariable, tokenOptions } from './etcd-process.ts';
 import type { Planning } from './migration.ts';
 import { find, type Json, type Live } from './objects.ts';
 
@@ -28,9 +28,8 @@ const rootPassword = (p: Planning, etcd: EtcdProcess): Provided | undefined => {
 
 /** With the same key, old and new members accept each other's tokens. */
 const planJwt = (p: Planning, etcd: EtcdProcess): Json | undefined => {
-  const [type, ...pairs] = etcd.flags['auth-token']?.split(',') ?? [];
-  if (type !== 'jwt') return undefined;
-  const options: Readonly<Record<string, string>> = Object.fromEntries(pairs.map((pair) => pair.split('=')));
+  const options = tokenOptions(etcd);
+  if (options === undefined) return undefined;
   const secretRef = secretOf(p.objects, { ...etcd, flags: options }, 'priv-key');
   if (secretRef === undefined)
     p.refuse(

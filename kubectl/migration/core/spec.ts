@@ -1,32 +1,36 @@
 /** Derives the new spec, except for TLS and authentication, from a StatefulSet or an etcd.aenix.io EtcdCluster. */
 
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
-import { clusterLabels, DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
+import { DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { compare } from '../../../api/util/quantity.ts';
 import { convertClusterSpec, warnUnconverted } from '../../conversion/aenix.ts';
-import { buildOptions } from '../../conversion/flags.ts';
+import { convertFlags, type FlagFields, flagOfVariable, VALUE_ELSEWHERE } from '../../conversion/flags.ts';
+import { DROPPED, type Warn } from '../../conversion/manifest.ts';
+import { DEFAULT_SIZE } from '../../conversion/members.ts';
+import { isBlank } from '../../conversion/reader.ts';
 import { trackFields, withoutNulls } from '../../util/fields.ts';
 import { type EtcdProcess, imageVersion, mountOf } from './etcd-process.ts';
 import type { Planning } from './migration.ts';
-import { selected } from './network.ts';
 import { find, type Json, type Live } from './objects.ts';
+import { convertPodTemplate } from './pod-template.ts';
 
 /** Flags that the operator sets itself or that other parts of the plan carry over, and variables of Bitnami's scripts. */
 const HANDLED =
-  /^(name|data-dir|(listen|advertise|initial)-.*|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth|auto-tls)|auth-token|root-password.*|on-k8s|start-from-snapshot|disaster-recovery|cluster-domain|config-file)$/;
+  /^(name|data-dir|listen-(client|peer|metrics)-urls|(initial-)?advertise-\w+-urls|initial-cluster(-state|-token)?|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth|auto-tls)|auth-token|root-password.*|on-k8s|start-from-snapshot|init-snapshot.*|disaster-recovery|cluster-domain|config-file)$/;
 
-const DEFAULT_SIZE = '8Gi';
-
-/** The rest of the new spec decides whether an option takes effect. */
-const optionsOf = ({ warn }: Planning, etcd: EtcdProcess, rest: Partial<EtcdClusterSpec>): Json => {
+/** The rest of the new spec decides whether a flag takes effect. */
+const flagFields = (etcd: EtcdProcess, rest: Partial<EtcdClusterSpec>, warn: Warn): FlagFields => {
   const { version = '', storage, tls } = rest;
+  for (const { name, value } of etcd.variables) {
+    const flag = flagOfVariable(name);
+    if (flag !== undefined && value === undefined && !HANDLED.test(flag)) warn(name, VALUE_ELSEWHERE);
+  }
   const flags = Object.entries(etcd.flags).flatMap(([name, text]) =>
     HANDLED.test(name) ? [] : [{ name, text, path: `--${name}` }],
   );
   const hasClientTls = tls?.client !== undefined || tls?.managed === true;
-  const context = { version, size: String(storage?.size ?? DEFAULT_SIZE), hasClientTls };
-  return buildOptions(flags, context, (path, why) => warn(`${path} ${why}.`)) ?? {};
+  return convertFlags(flags, { version, size: String(storage?.size ?? DEFAULT_SIZE), hasClientTls }, warn);
 };
 
 /** The volumes that hold the members' data. Empty if it is not on PersistentVolumeClaims. */
@@ -54,10 +58,43 @@ export const storageOf = (volumes: readonly Live<'volume'>[]): Json =>
     storageClassName: volumes[0]?.spec?.storageClassName || undefined,
   });
 
-export const statefulSetSpec = (p: Planning, etcd: EtcdProcess, pods: readonly Live<'pod'>[], specRest: Json): Json => {
-  const { affinity, topologySpreadConstraints, nodeSelector, tolerations, priorityClassName, imagePullSecrets } =
-    etcd.pod;
-  const { image = '', resources } = etcd.container;
+const MAX_MIN_READY_SECONDS = 600;
+
+/** The settings of the StatefulSet itself. */
+const workloadSettings = ({ spec }: Live<'statefulSet'>, warn: Warn): Json => {
+  const { minReadySeconds = 0, updateStrategy, volumeClaimTemplates = [] } = spec ?? {};
+  if (minReadySeconds > MAX_MIN_READY_SECONDS)
+    warn('minReadySeconds', `is ${minReadySeconds} and became the maximum, ${MAX_MIN_READY_SECONDS}`);
+  if (updateStrategy?.type === 'OnDelete' || (updateStrategy?.rollingUpdate?.partition ?? 0) > 0)
+    warn('updateStrategy', `${DROPPED}; the operator applies a change to all members, one at a time`);
+  for (const { metadata: { name, labels, annotations } = {}, spec: claim = {} } of volumeClaimTemplates) {
+    const { resources: _size, storageClassName: _class, ...others } = claim;
+    for (const [field, value] of Object.entries(others)) {
+      if (!['ReadWriteOnce', 'Filesystem'].includes(String(value)))
+        warn(`volumeClaimTemplates[${name}].spec.${field}`, DROPPED);
+    }
+    if (!isBlank(labels) || !isBlank(annotations))
+      warn(
+        `volumeClaimTemplates[${name}].metadata`,
+        `${DROPPED}; use spec.additionalMetadata to set labels and annotations on all objects`,
+      );
+  }
+  const keepsVolumes =
+    volumeClaimTemplates.length > 0 && spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted !== 'Delete';
+  return omitUndefined({
+    storage: { size: DEFAULT_SIZE, ...(keepsVolumes && { retention: 'Retain' }) },
+    minReadySeconds: Math.min(minReadySeconds, MAX_MIN_READY_SECONDS) || undefined,
+  });
+};
+
+export const statefulSetSpec = (
+  p: Planning,
+  set: Live<'statefulSet'>,
+  etcd: EtcdProcess,
+  pods: readonly Live<'pod'>[],
+  specRest: Json,
+): Json => {
+  const { image = '' } = etcd.container;
   if (etcd.flags['config-file'] !== undefined)
     p.warn(
       'The configuration file of the old members is not read. Pass its options with --spec and its certificates with --server-secret, --client-secret and --peer-secret.',
@@ -68,17 +105,20 @@ export const statefulSetSpec = (p: Planning, etcd: EtcdProcess, pods: readonly L
   const [repository, rest] = image.split(`:v${imageVersion(etcd.container)}`);
   if (rest !== '')
     p.warn(`New members run the upstream image instead of ${image}. For a mirror, set image.repository with --spec.`);
-  // Rules that spread the old members must spread the new ones, which have other labels.
-  const scheduling = JSON.parse(JSON.stringify({ affinity, topologySpreadConstraints }), (key, value) =>
-    key === 'labelSelector' && selected(pods, value).length > 0 ? { matchLabels: clusterLabels(p.target) } : value,
-  );
-  return {
+  const notes: { readonly path: string; readonly why: string }[] = [];
+  const warn: Warn = (path, why) => void notes.push({ path, why });
+  const spec = {
     ...(rest === '' && repository !== DEFAULT_IMAGE_REPOSITORY && { image: { repository } }),
-    storage: { size: DEFAULT_SIZE },
-    options: optionsOf(p, etcd, specRest),
-    ...scheduling,
-    ...omitUndefined({ resources, nodeSelector, tolerations, priorityClassName, imagePullSecrets }),
+    ...workloadSettings(set, warn),
+    ...flagFields(etcd, specRest, warn),
+    ...convertPodTemplate(p, set, etcd, pods, warn),
   };
+  // A chart's three probes or five labels share one sentence.
+  for (const [why, same] of Map.groupBy(notes, (note) => note.why)) {
+    const paths = [...new Set(same.map(({ path }) => path))];
+    p.warn(`${paths.length > 1 ? 'Each of ' : ''}${paths.join(', ')} ${why}.`);
+  }
+  return spec;
 };
 
 /** Fields that a migration keeps or reads from the running objects, so the converter's warnings do not apply. */

@@ -1,4 +1,4 @@
-# Values: etcd may lack defaults that the parent chart sets. To include them, convert the output of helm get values --all.
+# Values: etcd may lack defaults that the parent chart sets, such as turning authentication off. To include them, convert the output of helm get values --all, or pass --parent for APISIX or Milvus.
 # Values: etcd.image.tag names no exact etcd version, so 3.6.16 was assumed. Set spec.version to the version that is running.
 # Values: etcd.configuration made etcd ignore its flags and environment variables. Both are now merged, so check spec.options and spec.tls.
 # Values: etcd.configuration[client-transport-security] was dropped, so the new cluster lacks this protection unless spec.tls and spec.auth provide it.

@@ -3,12 +3,12 @@
 # EtcdCluster vault: spec.TLS.static.operatorSecret cannot be reused, because its keys are etcd-client.crt, etcd-client.key and etcd-client-ca.crt. Create a Secret vault-new-operator with tls.crt, tls.key and ca.crt, issued as a client certificate (with authentication, for the common name root).
 # EtcdCluster vault: spec.TLS.static.member.peerSecret cannot be reused, because its keys are peer.crt, peer.key and peer-ca.crt. Create a Secret vault-new-peer with tls.crt, tls.key and ca.crt, issued for *.vault-new.team-a.svc, vault-new.team-a.svc.
 # EtcdCluster vault: spec.pod.etcdEnv[ETCDCTL_USER] has no equivalent and was dropped.
-# EtcdCluster vault: spec.pod.etcdEnv[ETCD_SNAPSHOT_COUNT] was dropped, because its value is in another object; set it in spec.options if it is supported.
+# EtcdCluster vault: spec.pod.etcdEnv[ETCD_SNAPSHOT_COUNT] was dropped, because its value is in another object; set it in spec.options or spec.extraArgs.
+# EtcdCluster vault: spec.pod.etcdEnv[ETCD_ENABLE_V2] was dropped; it cannot be set, because backups and spec.auth do not cover the v2 API.
 # EtcdCluster vault: spec.pod.etcdEnv[ETCD_PEER_CERT_ALLOWED_CN] was dropped, so the new cluster lacks this protection unless spec.tls and spec.auth provide it.
-# EtcdCluster vault: spec.pod.etcdEnv[ETCD_ENABLE_V2] has no equivalent and was dropped; to list the supported etcd flags: kubectl explain etcdcluster.spec.options.
 # EtcdCluster vault: spec.pod.affinity selected the old Pods by labels that members lack, and now selects the members of vault-new.
 # EtcdCluster vault: spec.pod.busyboxImage has no equivalent and was dropped.
-# EtcdCluster vault: spec.pod.securityContext has no equivalent and was dropped; members always run as a non-root user under the restricted Pod Security Standard.
+# EtcdCluster vault: spec.pod.securityContext was dropped; members run as a non-root user under the restricted Pod Security Standard. For other user IDs, see docs/guides/converting.md#where-settings-go.
 # EtcdBackup hourly: spec.s3.path no longer names the file: snapshots are stored under backups/vault/NAMESPACE/CLUSTER/.
 # EtcdBackup hourly: spec.s3.awsSecret cannot be reused, because it holds AWS configuration files. Create a Secret aws-keys with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 # EtcdBackup hourly: spec.backupPolicy.timeoutInSecond has no equivalent and was dropped.

@@ -1,0 +1,2 @@
+apisix: {admin: {enabled: true}}
+etcd: {prefix: /gateway, persistence: {size: 20Gi}}

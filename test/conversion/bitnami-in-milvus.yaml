@@ -1,0 +1,3 @@
+cluster: {enabled: false}
+minio: {mode: standalone}
+etcd: {name: etcd, replicaCount: 1}
