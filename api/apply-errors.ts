@@ -23,8 +23,12 @@ export type ApplyError = {
 /** A ResourceQuota, a webhook, a ValidatingAdmissionPolicy, and an unknown or mistyped field. */
 const REFUSAL = /exceeded quota|denied the request|denied request|failed to create typed patch object/;
 
+/** After any error, Crossplane adds what it may not do, such as writing a Service's status, which it never needs to. */
+const STATUS_PERMISSION = /, \S+ is not allowed to \[[^\]]*\] resource \w+\/status.*/s;
+
 /** Any other error ends Crossplane's reconcile. It then applies no further object, and discards the new status. */
 export const applyError = (synced: Synced): ApplyError | undefined => {
-  const [, key, cause] = /cannot apply composed resource "([^"]+)": (.+)/s.exec(failure(synced)) ?? [];
+  const message = failure(synced).replace(STATUS_PERMISSION, '');
+  const [, key, cause] = /cannot apply composed resource "([^"]+)": (.+)/s.exec(message) ?? [];
   return key === undefined || cause === undefined ? undefined : { key, cause, isRefusal: REFUSAL.test(cause) };
 };
