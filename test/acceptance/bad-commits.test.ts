@@ -112,7 +112,7 @@ const survive = async (ns: TestNamespace, t: TestContext, shape: Shape, bad: Bad
   const original = { spec: specBefore('plain', shape) };
   const committed = { spec: specAfter(original.spec, bad, ''), policy: bad.policy };
   const uids = uidsOf(await podsOf(ns, 'demo'));
-  const deadlineMs = bad.found === 'placement' && isInMemory ? 2 * FIVE_MINUTES : FIVE_MINUTES;
+  const deadlineMs = bad.isFoundLate || (bad.found === 'placement' && isInMemory) ? 3 * FIVE_MINUTES : FIVE_MINUTES;
   const reported = (type: string, status: string) =>
     condition(() => getCluster(ns, 'demo'), type, { status }, { deadlineMs: THREE_MINUTES });
   await using writes = await writer(ns, 'demo', 250, 3_000);

@@ -65,6 +65,7 @@ export const PODS: Section<
     }),
     row('512m of memory instead of 512Mi', { requests: { memory: '512m' }, limits: { memory: '512m' } }, rolledBack, {
       found: 'start',
+      isFoundLate: true,
     }),
     row(
       '500m of ephemeral storage instead of 500M',
@@ -77,6 +78,7 @@ export const PODS: Section<
     row('2m of CPU instead of 2', { requests: { ...requests, cpu: '2m' }, limits: { cpu: '2m' } }, rolledBack, {
       found: 'start',
       hangs: true,
+      isFoundLate: true,
     }),
   ],
   nodeSelector: row('a node selector that matches nothing', { pool: 'ectd' }, rolledBack, unschedulable),

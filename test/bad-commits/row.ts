@@ -45,6 +45,8 @@ export type Details = {
    * because two members that are down at once cost the quorum for good.
    */
   readonly hangs?: true;
+  /** A real kubelet shows it only as a start that takes too long, for which a Pod gets up to ten minutes. */
+  readonly isFoundLate?: true;
   /** Entries that the revert has to leave in the row's Secret. */
   readonly keeps?: Readonly<Record<string, string>>;
   /** What the commit is meant to do to the members, which the runners would otherwise count as a failure. */

@@ -114,6 +114,7 @@ const [SMALL, LARGE] = [cpu('1'), cpu('2')];
 const DOWN: Member = { is: 'silent' };
 const NO_HASH = { member: { fixedHash: undefined as never }, pod: { fixedHash: undefined } };
 const BOTH = { requests: { cpu: '1', memory: '1Gi' }, limits: { cpu: '2', memory: '1Gi' } };
+const WITH_MEMORY = { requests: { cpu: '1', memory: '1Gi' } };
 const DEFAULTED = { requests: SMALL.requests, limits: { cpu: '4' } };
 const UNDER_WAY = {
   runs: 'earlier',
@@ -132,7 +133,9 @@ table('a member is resized', (s) => (resizeInPlace.evaluate(s) as { resources?: 
   'not into Guaranteed': [resizing(BOTH, { limits: BOTH.limits }), undefined],
   'up while another member is down': [resizing(SMALL, LARGE, DOWN), LARGE],
   'not down while another member is down': [resizing(LARGE, SMALL, DOWN), undefined],
-  'to no first CPU limit while another member is down': [resizing(SMALL, DEFAULTED, DOWN), undefined],
+  'to a first request': [resizing(SMALL, WITH_MEMORY), WITH_MEMORY],
+  'to a lower CPU limit': [resizing(DEFAULTED, { ...SMALL, limits: { cpu: '2' } }), { ...SMALL, limits: { cpu: '2' } }],
+  'to no first CPU limit': [resizing(SMALL, DEFAULTED), undefined],
   'to no first memory limit': [resizing(SMALL, { ...SMALL, limits: { memory: '1Gi' } }), undefined],
   'down while all serve': [resizing(LARGE, SMALL), SMALL],
   'with what admission has added, in the middle of a resize': [

@@ -42,18 +42,19 @@ const qosClass = ({ requests, limits }: ResourceRequirements): string =>
       : 'BestEffort';
 
 /**
- * Kubernetes neither removes a value nor changes the QoS class. A new or lower memory limit may be below what etcd uses
- * at the moment, which would get it killed, and perhaps as the leader.
+ * Kubernetes neither removes a value nor changes the QoS class, so a new limit could not be taken back in the same way.
+ * A lower memory limit may be below what etcd uses at the moment, which would get it killed, and perhaps as the leader.
  */
 const canResize = (from: ResourceRequirements, to: ResourceRequirements): boolean =>
   qosClass(from) === qosClass(to) &&
   everyValue(from, to, (was, is, field) => {
     if (is === undefined) return was === undefined;
-    return field !== 'limits.memory' || (was !== undefined && compare(is, was) >= 0);
+    if (was === undefined) return field.startsWith('requests.');
+    return field !== 'limits.memory' || compare(is, was) >= 0;
   });
 
 const takesNothingAway = (from: ResourceRequirements, to: ResourceRequirements): boolean =>
-  everyValue(from, to, (was, is) => is === undefined || (was !== undefined && compare(is, was) >= 0));
+  everyValue(from, to, (was, is) => compare(is ?? '0', was ?? '0') >= 0);
 
 /**
  * The values that a LimitRange or a webhook added to the Pod, as it would to a new one. They are known only for a Pod
