@@ -16,15 +16,17 @@ export type Owners = Map<string, Set<string>>;
 
 const names = (path: Path): string[] => path.filter((step) => typeof step === 'string');
 
-const keyOf = (item: JsonObject, keys: readonly string[]): JsonObject => {
-  const key: JsonObject = {};
-  // `protocol` is a list key of ports, but is usually omitted and defaults to TCP.
-  for (const name of keys) key[name] = item[name] ?? (name === 'protocol' ? 'TCP' : null);
-  return key;
-};
+/** `protocol` is a list key of ports, but is usually omitted and defaults to TCP. */
+const keyField = (item: JsonObject, name: string): Json => item[name] ?? (name === 'protocol' ? 'TCP' : null);
 
-const itemAt = (list: Json[], key: JsonObject): number =>
-  list.findIndex((item) => isObject(item) && isDeepStrictEqual(keyOf(item, Object.keys(key)), key));
+const keyOf = (item: JsonObject, keys: readonly string[]): JsonObject =>
+  Object.fromEntries(keys.map((name) => [name, keyField(item, name)]));
+
+/** Kubernetes allows only scalars as list keys. */
+const itemAt = (list: Json[], key: JsonObject): number => {
+  const keys = Object.keys(key);
+  return list.findIndex((item) => isObject(item) && keys.every((name) => keyField(item, name) === key[name]));
+};
 
 /**
  * The paths of all leaf fields. Items of keyed lists are included, so that an item without fields still has an owner.
@@ -134,15 +136,19 @@ export const conflictsOf = (
   owners: Owners,
   manager: string,
   types: ListTypes,
-): { manager: string; field: string }[] =>
-  [...fieldsOf(sent, types)].flatMap((field) => {
+  fields: ReadonlySet<string> = fieldsOf(sent, types),
+): { manager: string; field: string }[] => {
+  const others = [...owners].filter(([other]) => other !== manager);
+  return [...fields].flatMap((field) => {
+    // Few fields have another owner, and that is much cheaper to find out than whether they differ.
+    const rivals = others.filter(([, theirs]) => theirs.has(field));
+    if (rivals.length === 0) return [];
     const path = JSON.parse(field) as Path;
     if (typeof path.at(-1) !== 'string') return [];
     if (isDeepStrictEqual(valueAt(live, path), valueAt(sent, path))) return [];
-    return [...owners]
-      .filter(([other, fields]) => other !== manager && fields.has(field))
-      .map(([other]) => ({ manager: other, field: `.${names(path).join('.')}` }));
+    return rivals.map(([other]) => ({ manager: other, field: `.${names(path).join('.')}` }));
   });
+};
 
 /** Merges `sent` into `live` in place. The manager takes ownership of all sent fields, even from other managers. */
 export const applyFields = (
@@ -154,7 +160,7 @@ export const applyFields = (
 ): void => {
   const fields = fieldsOf(sent, types);
   const before = owners.get(manager) ?? new Set<string>();
-  for (const { manager: other } of conflictsOf(live, sent, owners, manager, types)) {
+  for (const { manager: other } of conflictsOf(live, sent, owners, manager, types, fields)) {
     const theirs = owners.get(other);
     for (const field of fields) {
       const path = JSON.parse(field) as Path;
@@ -163,8 +169,9 @@ export const applyFields = (
   }
   merge(live, sent, types, []);
   owners.set(manager, fields);
-  const allOwned = [...owners.values()].flatMap((theirs) => [...theirs].map((field) => JSON.parse(field) as Path));
   const dropped = [...before].filter((field) => !fields.has(field)).map((field) => JSON.parse(field) as Path);
+  if (dropped.length === 0) return;
+  const allOwned = [...owners.values()].flatMap((theirs) => [...theirs].map((field) => JSON.parse(field) as Path));
   // Remove whole items before their fields, because items are looked up by their key fields. Remaining items keep those
   // fields.
   for (const path of dropped.sort((a, b) => a.length - b.length)) {

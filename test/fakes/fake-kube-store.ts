@@ -433,8 +433,8 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
     if (request.kind === 'apply') {
       checkPreconditions(key, live, request.body, subresource);
       const sent = relevant(resource, copyJson(request.body), subresource);
-      const conflicts = conflictsOf(live, sent, owners, who, types);
-      if (conflicts.length > 0 && !request.force) {
+      const conflicts = request.force ? [] : conflictsOf(live, sent, owners, who, types);
+      if (conflicts.length > 0) {
         throw new StatusError(
           409,
           'Conflict',
