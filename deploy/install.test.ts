@@ -111,7 +111,7 @@ const unhealthyFunction = '"wait function"*) echo timed out; exit 1 ;;';
 const unpacking = (generations: string): string =>
   `"get function"*) echo '${generations} UnpackingPackage cannot unpack package: UNAUTHORIZED' ;;`;
 
-test('a pull that keeps failing stops Helm, and the last line names the cause and the remedy', async () => {
+test('a pull that keeps failing stops Helm, and the error names the cause and the remedy', async () => {
   const HELM_THEN = `[ "$1" = install ] || { trap 'echo stopped >>"$DIRECTORY/log"; exit 1' TERM
     touch "$DIRECTORY/waiting"; for i in $(seq 600); do /bin/sleep 0.1; done; }`;
   const answers = `${runtimePods} [ -e "$DIRECTORY/waiting" ] && echo 'ErrImagePull 401 Unauthorized' ;;`;
