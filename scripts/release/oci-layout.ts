@@ -23,6 +23,8 @@ export class OciLayout {
       void tar.entry({ name, mtime: new Date(0) }, content);
     entry('oci-layout', JSON.stringify({ imageLayoutVersion: '1.0.0' }));
     entry('index.json', JSON.stringify({ schemaVersion: 2, manifests: [named] }));
+    // skopeo gives a directory without an entry to root, and so fails for every other user.
+    for (const name of ['blobs/', 'blobs/sha256/']) tar.entry({ name, type: 'directory', mtime: new Date(0) });
     for (const [name, content] of this.#blobs) entry(name, content);
     tar.finalize();
     return buffer(tar);
