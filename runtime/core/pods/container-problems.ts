@@ -127,7 +127,7 @@ const otherContainerFailure = (
 };
 
 /** Pod setup failures appear only in Events, not in the Pod status, so they are detected with a timeout. */
-const isStuckInSetup = (s: ClusterState, { container, scheduledAt = s.observed.now }: ObservedPod): boolean =>
+export const isStuckInSetup = (s: ClusterState, { container, scheduledAt = s.observed.now }: ObservedPod): boolean =>
   container.state === 'waiting' &&
   container.id === undefined &&
   container.lastExit === undefined &&

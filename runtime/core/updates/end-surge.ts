@@ -7,6 +7,7 @@ import { type Bootstrapped, isListed, type Listed, type Slot } from '../cluster/
 import type { Step } from '../cluster/steps.ts';
 import { findStandIn, mayRemoveFirst, type Surge, withNoRoom, withoutStandIn } from '../cluster/surge.ts';
 import { canUseStandIn, isDown, isRedundant, roomFingerprint, SLOT_TIMEOUT_MS } from '../members/stand-in.ts';
+import { isStuckInSetup } from '../pods/container-problems.ts';
 import { freeSlot, hasQuorumWithout, isVolumeHeldByPod } from '../pods/member-predicates.ts';
 import { hasOutdatedTrust } from '../rollout/restarts.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
@@ -56,11 +57,12 @@ const findLackOfRoom = (s: Listed, surge: Surge, hasStandIn: boolean): string | 
     return lacksSlot && elapsedMs(s, surge) >= timeoutMs ? 'Crossplane did not create its EtcdMember' : undefined;
   }
   const learner = unplacedLearner(s);
-  // A Pod that has a node may only be pulling its image.
-  const timeoutMs =
-    !hasStandIn && learner?.pod?.node === undefined && mayRemoveFirst(s, surge) ? FALLBACK_AFTER_MS : GIVE_UP_AFTER_MS;
-  if (learner === undefined || elapsedMs(s, operation) < timeoutMs) return undefined;
+  if (learner === undefined) return undefined;
   const { pod, volume } = learner;
+  // It gets as long as any member, after which giveUpSettings has had its turn.
+  if (pod?.node !== undefined) return isStuckInSetup(s, pod) ? (volume?.problem ?? 'its Pod did not start') : undefined;
+  if (elapsedMs(s, operation) < (!hasStandIn && mayRemoveFirst(s, surge) ? FALLBACK_AFTER_MS : GIVE_UP_AFTER_MS))
+    return undefined;
   if (pod === undefined) return 'its Pod or volume could not be created';
   return volume?.problem ?? pod.unschedulable ?? 'its Pod did not get a node and a volume';
 };

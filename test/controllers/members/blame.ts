@@ -4,6 +4,7 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, IMAGE_CHECK_ROLE, LABELS } from '../../../api/names.ts';
 import { findCondition } from '../../../functions/composing/conditions.ts';
 import { resources, type Stored } from '../../../runtime/ports/kube.ts';
+import { inMemory } from '../../e2e/etcd-cluster.ts';
 import { createCa } from '../../e2e/own-secrets.ts';
 import type { PodFailure } from '../../fakes/fake-kubelet.ts';
 import { INSTANT_PLATFORM, type Platform } from '../../fakes/fake-platform.ts';
@@ -191,6 +192,23 @@ const harm = {
         assert.equal(harness.kubelet.starts.length, replicas + 2, 'one eviction is enough');
       }),
     ]),
+  ),
+
+  'keeps the members in memory if the stand-in has a node, but never gets a container': withCluster(
+    { storage: inMemory },
+    async (harness) => {
+      const before = uids(harness);
+      const hasToleration: Test = ({ spec }) => spec?.tolerations?.some(({ key }) => key === 'pool') === true;
+      harness.kubelet.failPods((pod) => (hasToleration(pod) ? STUCK : undefined));
+      forbid(harness, 'a member was replaced', () => !before.every((uid) => uids(harness).includes(uid)));
+      harness.edit({ tolerations: [{ key: 'pool', operator: 'Exists' }] });
+      await harness.until(
+        (now) => now.quorum?.status?.trial?.earlierFailures !== undefined,
+        'one attempt has failed',
+        900_000,
+      );
+      await harness.until((now) => stalled(now)?.reason === 'RolloutFailed', 'the change is given up', 900_000);
+    },
   ),
 
   'rolls back a change after which etcd restarts twice': withCluster({}, async (harness) => {
