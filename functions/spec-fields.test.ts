@@ -37,6 +37,7 @@ const PREREQUISITES: Readonly<Record<string, Values>> = {
 /** Sample values for fields where an arbitrary value has no effect. */
 const SAMPLES: Readonly<Record<string, unknown>> = {
   'spec.extraArgs': { 'log-level': 'debug' },
+  'spec.image.digests': { 'v3.6.16': 'sha256:a' },
   'spec.imagePullSecrets': [{ name: 'registry' }],
 };
 

@@ -8,7 +8,8 @@ import { schemaToYaml } from './schema-yaml.ts';
 
 /**
  * Fields that a policy cannot default. A default for `replicas` would have no effect: autoscalers need the field, so
- * the API server sets it on every EtcdCluster. The names in `externalService` belong to one cluster.
+ * the API server sets it on every EtcdCluster. The names in `externalService` belong to one cluster. `imageRepository`
+ * is another name for `image.repository`.
  */
 const NON_DEFAULTABLE_FIELDS = [
   'version',
@@ -18,6 +19,7 @@ const NON_DEFAULTABLE_FIELDS = [
   'takeover',
   'suspend',
   'externalService',
+  'imageRepository',
 ];
 
 const defaultableFieldPrefix = new RegExp(`\\bspec\\.(?!(?:${NON_DEFAULTABLE_FIELDS.join('|')})\\b)(?=[a-z])`, 'g');

@@ -261,6 +261,17 @@ spec:
                     !self.?extraArgs[?'cipher-suites'].hasValue() || self.extraArgs['cipher-suites'].contains('_ECDSA_'))
                   fieldPath: .options.cipherSuites
                   message: spec.options.cipherSuites has no suite for the ECDSA keys of spec.tls.managed; add one
+                - rule: "!has(self.imageRepository) || !self.?image.?repository.hasValue()"
+                  fieldPath: .imageRepository
+                  message: spec.imageRepository and spec.image.repository are the same setting; remove one of them
+                # Otherwise a new version would silently run without a digest.
+                - rule: >-
+                    !self.?image.?digests.hasValue() || size(self.image.digests) == 0 ||
+                    ('v' + self.version + (has(self.imageTagSuffix) ? self.imageTagSuffix : '')) in self.image.digests
+                  fieldPath: .image.digests
+                  message: >-
+                    spec.image.digests has no entry for the image's tag, which is v followed by spec.version and
+                    spec.imageTagSuffix; add the digest of that tag
                 # etcd would ignore them without a warning.
                 - rule: >-
                     !has(self.extraArgs) || !self.version.startsWith('3.5.') || self.extraArgs.all(flag,
@@ -3405,6 +3416,36 @@ spec:
                           message: >-
                             spec.image.repository must be an image repository without a tag or digest, such as
                             registry.example.org/mirror/etcd; the tag comes from spec.version
+                    digests:
+                      type: object
+                      maxProperties: 64
+                      description: >-
+                        Digests by tag, such as v3.6.16. Members and helper Pods run the image with the digest of the tag
+                        that follows from version and imageTagSuffix.
+                      additionalProperties:
+                        type: string
+                        maxLength: 71
+                        pattern: '^sha256:[0-9a-f]{64}$'
+                        description: Image digest, as sha256 followed by a colon and 64 hexadecimal digits.
+                imageRepository:
+                  type: string
+                  maxLength: 255
+                  description: The same as image.repository, for compatibility with cozystack/etcd-operator manifests.
+                  x-kubernetes-validations:
+                    - rule: >-
+                        self.matches('^([a-zA-Z0-9][-a-zA-Z0-9.]*(:[0-9]+)?/)?[a-z0-9]+([._-]+[a-z0-9]+)*(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$')
+                      message: >-
+                        spec.imageRepository must be an image repository without a tag or digest, such as
+                        registry.example.org/mirror/etcd; the tag comes from spec.version
+                imageTagSuffix:
+                  type: string
+                  maxLength: 64
+                  description: Text to append to the image's tag, which is v followed by the version. For example, -fips.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^([-._a-zA-Z][-._a-zA-Z0-9]*)?$')
+                      message: >-
+                        spec.imageTagSuffix must be the end of an image tag that does not start with a digit, such as
+                        -fips; for a digest, use spec.image.digests
                 rebalance:
                   type: boolean
                   description: >-

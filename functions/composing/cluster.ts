@@ -1,3 +1,4 @@
+import { withImageRepository } from '../../api/etcd-image.ts';
 import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { GROUP, MAX_CLUSTER_NAME_LENGTH } from '../../api/names.ts';
@@ -114,7 +115,7 @@ const parseClusterWith = (request: RunFunctionRequest, effective: unknown): Clus
   const rawSpec = asRecord(effective ?? cluster.spec);
   checkLength(rawSpec);
   const { spec, problems } = convertExtraArgs(
-    checkFieldTypes(rawSpec, effective === undefined ? 'spec' : 'spec in the effective spec'),
+    withImageRepository(checkFieldTypes(rawSpec, effective === undefined ? 'spec' : 'spec in the effective spec')),
   );
   if (problems.length > 0) throw new RenderError(`in spec.extraArgs, ${problems.join('; ')}`);
   const version: unknown = spec.version;
@@ -220,6 +221,9 @@ const FIELD_TYPES: { readonly [path: string]: FieldType } = {
   'backup.second.destination': 'an object',
   image: 'an object',
   'image.repository': 'a string',
+  'image.digests': 'a map of strings',
+  imageRepository: 'a string',
+  imageTagSuffix: 'a string',
   minReadySeconds: 'an integer',
   progressDeadlineSeconds: 'an integer',
   recovery: 'an object',

@@ -7,6 +7,7 @@ import type {
   ResourceRequirements,
   Volume,
 } from 'kubernetes-types/core/v1.js';
+import { imageReference } from '../../api/etcd-image.ts';
 import type { EtcdMemberTemplate, EtcdMemberVolumeClaimTemplate } from '../../api/generated/etcdmember.gen.ts';
 import {
   ANNOTATIONS,
@@ -19,7 +20,6 @@ import {
   clusterLabels,
   DATA_MOUNT,
   DATA_VOLUME,
-  DEFAULT_IMAGE_REPOSITORY,
   JWT_KEY_FILE,
   JWT_MOUNT,
   JWT_VOLUME,
@@ -167,7 +167,7 @@ const etcdContainer = (
   { template, restart }: TemplateOptions,
 ): Container => ({
   name: CONTAINER,
-  image: `${cluster.spec.image?.repository ?? imageRepository ?? DEFAULT_IMAGE_REPOSITORY}:v${cluster.version}`,
+  image: imageReference(cluster.spec, cluster.version, imageRepository),
   imagePullPolicy: 'IfNotPresent',
   // With a configuration file, etcd silently ignores other flags and environment variables.
   command: ['/usr/local/bin/etcd', `--config-file=${CONFIG_MOUNT}/${CONFIG_FILE}`],

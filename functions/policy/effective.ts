@@ -1,5 +1,6 @@
 /** Computes a cluster's effective spec: the user's spec with the defaults and patches of policies applied. */
 
+import { withImageRepository } from '../../api/etcd-image.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
@@ -31,6 +32,7 @@ export const ATOMIC_FIELDS = [
   'tls.client',
   'tls.peer',
   'affinity',
+  'image.digests',
   'backup.destination',
   'backup.second.destination',
   'helperPods.resources',
@@ -125,7 +127,7 @@ export const effectiveSpec = (
 ): EffectiveSpec => {
   const sorted = contributions.toSorted(byOrder);
   const origins: Record<string, string> = {};
-  let spec = cluster;
+  let spec = withImageRepository(cluster);
   const hasDestination = [cluster, ...sorted.map(({ defaults }) => defaults)].some(
     (source) => source?.backup?.destination,
   );

@@ -274,7 +274,20 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     field: 'spec.image.repository',
     allows: 'patterns',
     structure: STRUCTURES.path,
-    values: cluster((spec) => presentValues(`${spec}.?image.?repository`)),
+    values: cluster((spec) => presentValues(`${spec}.?image.?repository`, `${spec}.?imageRepository`)),
+  },
+  imageTagSuffixes: {
+    field: 'spec.imageTagSuffix',
+    allows: 'patterns',
+    values: cluster((spec) => `[${spec}.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')`),
+  },
+  imageDigests: {
+    field: 'spec.image.digests',
+    allows: 'patterns',
+    // With its tag, because an allowed digest under another tag would escape the limit on versions.
+    values: cluster((spec) =>
+      bind('digests', `${spec}.?image.?digests.orValue({})`, "digests.map(tag, string(tag) + '@' + string(digests[tag]))"),
+    ),
   },
   flags: { field: 'etcd flag', allows: 'patterns', values: cluster(flags) },
   priorityClasses: {

@@ -2,6 +2,7 @@
  * Finds the values behind a stall that the controller or another step reports. Their messages name fields of the
  * effective spec, which the EtcdCluster may not have.
  */
+import { imageFields } from '../../api/etcd-image.ts';
 import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.gen.ts';
 import { CONTAINER } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
@@ -25,7 +26,7 @@ const POD_FIELDS: FieldsByReason = {
   ContainerNotCreated: [],
   OtherContainerFails: [],
   Unschedulable: ['resources', ...PLACEMENT],
-  ImagePullFailed: ['version', 'image', 'imagePullSecrets'],
+  ImagePullFailed: ['version', 'image', 'imageTagSuffix', 'imagePullSecrets'],
   OutOfMemory: ['resources.limits.memory'],
   OptionsRefused: ['options', 'extraArgs'],
   PodRefused: ['resources', 'priorityClassName', 'podMetadata', 'additionalMetadata'],
@@ -49,7 +50,7 @@ const asClusterSpec = ({ version, options, tls, jwt, template: { metadata, spec 
   const podFields = [...PLACEMENT, 'imagePullSecrets', 'priorityClassName'] as const;
   return {
     ...Object.fromEntries(podFields.map((field) => [field, spec[field]])),
-    ...{ version, options, tls, auth: { jwt }, image: image?.replace(`:v${version}`, ''), resources },
+    ...{ version, options, tls, auth: { jwt }, ...imageFields(image, version), resources },
     extraArgs: options?.extraArgs,
     ...{ podMetadata: metadata, additionalMetadata: metadata },
   };

@@ -794,7 +794,17 @@ spec:
                     imageRepositories:
                       type: array
                       maxItems: 32
-                      description: Allowed values of image.repository, without a tag.
+                      description: Allowed values of image.repository and imageRepository, without a tag.
+                      items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
+                    imageTagSuffixes:
+                      type: array
+                      maxItems: 32
+                      description: Allowed values of imageTagSuffix.
+                      items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
+                    imageDigests:
+                      type: array
+                      maxItems: 64
+                      description: Allowed entries of image.digests, each as the tag, an at sign and the digest.
                       items: {type: string, maxLength: 253, pattern: '^[^* ]*[*]?[^* ]*$'}
                     flags:
                       type: array

@@ -5,6 +5,9 @@ import { type Details, heldBack, intended, refused, rolledBack, row, type Sectio
 /** The repository of an image that has etcd's tag, but not etcd. */
 export const NOT_ETCD = 'localhost/not-etcd';
 
+/** The digest of an image that runs an older etcd. */
+export const OLDER_DIGEST = `sha256:${'0'.repeat(64)}`;
+
 const unpullable: Details = { found: 'image', causes: ['ImagePullFailed'] };
 const unschedulable: Details = { found: 'placement' };
 
@@ -33,6 +36,15 @@ export const IMAGE: Section<'version' | 'image'> = {
       names: 'spec.image',
     }),
   ],
+  'image.digests': [
+    row('the digest of another version', { 'v3.6.16': OLDER_DIGEST }, heldBack, {
+      causes: ['VersionUnsupported'],
+      names: 'runs etcd 3.5.24',
+    }),
+    row('a new version without its digest', { 'v3.6.16': OLDER_DIGEST }, refused, { with: { version: '3.6.17' } }),
+  ],
+  imageRepository: row('a repository with its tag', 'quay.io/coreos/etcd:v3.6.16', refused),
+  imageTagSuffix: row('a misspelt suffix', '-fisp', heldBack, { causes: ['ImagePullFailed'] }),
   imagePullSecrets: row('a missing pull Secret', [{ name: 'missing' }], heldBack, {
     ...unpullable,
     with: { image: { repository: 'registry.invalid/private/etcd' } },

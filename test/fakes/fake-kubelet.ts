@@ -51,8 +51,10 @@ type ContainerExit = FakeExit & { readonly reason?: string };
 /** Either etcd exits immediately, or the kubelet cannot create its container and tries again every ten seconds. */
 export type StartFailure = { readonly exit?: ContainerExit; readonly waiting?: ContainerStateWaiting };
 
-/** `sidecar` keeps the Pod unready although etcd runs. */
-export type PodFailure = StartFailure & { readonly unschedulable?: true; readonly sidecar?: true };
+/** `sidecar` keeps the Pod unready although etcd runs. An image check finds `version` instead of that of the tag. */
+export type PodFailure = StartFailure & { readonly unschedulable?: true; readonly sidecar?: true; readonly version?: string };
+
+const versionOf = (image: string): string => /:v(\d+\.\d+\.\d+)/.exec(image)?.[1] ?? '';
 
 export type FakeKubelet = {
   /** Does all work that is due. Returns whether anything changed. */
@@ -430,7 +432,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     record.process = options.etcdOf(pod).start({
       configFile: config,
       disk: record.disk,
-      version: image.slice(image.lastIndexOf(':v') + 2),
+      version: versionOf(image),
       clientURL: `${/^listen-client-urls: "https:/m.test(config) ? 'https' : 'http'}://${record.ip}:${PORTS.client}`,
       metricsURL: `http://${record.ip}:${PORTS.metrics}`,
     });
@@ -612,7 +614,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     });
   };
 
-  /** Runs `etcd --version` in a Pod that was created with a node. */
+  /** Runs etcd until it has logged its version, in a Pod that was created with a node. */
   const runImageCheck = (pod: Stored<Pod>): void => {
     if (pod.status?.phase === 'Failed') return;
     if (!setups.has(pod.metadata.uid) && isUnderPressure(pod.spec?.nodeName ?? '')) {
@@ -622,10 +624,14 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     }
     const judged = judgePod?.(pod);
     const [exit, waiting] = [judged?.exit, setupPhase(pod)?.waiting ?? judged?.waiting];
-    const exitCode = exit?.reason === 'StartError' ? exit.exitCode : 0;
-    const state = waiting ? { waiting } : { terminated: { exitCode, message: exit?.terminationMessage ?? '' } };
+    const logged = `{"level":"info","etcd-version":"${judged?.version ?? versionOf(pod.spec?.containers[0]?.image ?? '')}"}`;
+    const terminated =
+      exit?.reason === 'StartError'
+        ? { exitCode: exit.exitCode, message: exit.terminationMessage }
+        : { exitCode: 1, message: logged };
+    const state = waiting ? { waiting } : { terminated };
     const status = { name: CONTAINER, image: '', imageID: '', ready: false, restartCount: 0, state };
-    const phase = waiting ? 'Pending' : exitCode === 0 ? 'Succeeded' : 'Failed';
+    const phase = waiting ? 'Pending' : 'Failed';
     if (pod.status?.containerStatuses?.[0]?.state?.terminated === undefined)
       setStatus(pod, { phase, containerStatuses: [status] });
   };

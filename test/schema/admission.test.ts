@@ -116,6 +116,19 @@ const invalidSpecs: [string, Spec, string, string][] = [
     "cannot set data-dir or wal-dir, because the operator finds a member's data by its path",
   ],
   ['a flag with leading dashes', { extraArgs: { '--log-level': 'debug' } }, 'spec.extraArgs', 'leading dashes'],
+  [
+    'both names of the image repository',
+    { imageRepository: 'a/etcd', image: { repository: 'b/etcd' } },
+    'spec.imageRepository',
+    'the same setting',
+  ],
+  [
+    'a digest that a tag suffix has left behind',
+    { version: '3.6.16', imageTagSuffix: '-fips', image: { digests: { 'v3.6.16': `sha256:${'a'.repeat(64)}` } } },
+    'spec.image.digests',
+    "no entry for the image's tag",
+  ],
+  ['a digest as the tag suffix', { imageTagSuffix: '@sha256:abc' }, 'spec.imageTagSuffix', 'use spec.image.digests'],
   ['a flag that loses data', { extraArgs: { 'unsafe-no-fsync': 'true' } }, 'spec.extraArgs', 'a power failure'],
   [
     'a refused flag under its old name',
@@ -476,6 +489,7 @@ describe('a new EtcdCluster', () => {
 
 const term = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'etcd' } } };
 const validSpecs: [string, Spec][] = [
+  ['the image fields of cozystack/etcd-operator', { imageRepository: 'a.example.org/etcd', imageTagSuffix: '-fips' }],
   [
     'flags that have no option',
     { extraArgs: { 'log-format': 'console', 'max-wals': '3', 'experimental-compaction-sleep-interval': '20ms' } },

@@ -4,6 +4,9 @@ import type { LimitName } from '../../functions/policy/limits.ts';
 /** An S3 snapshot destination or source. */
 export const store = (s3: object): object => ({ s3: { endpoint: 'https://s3.example', bucket: 'b', ...s3 } });
 
+const DIGEST = `sha256:${'a'.repeat(64)}`;
+const TAGS = ['v3.5.24', 'v3.6.16', 'v3.7.0'].flatMap((tag) => [tag, `${tag}-fips`]);
+
 /** Candidate values for random specs, followed by settings for each limit. Each limit rejects some of the values. */
 export const FIELDS: readonly (readonly [string, readonly unknown[]])[] = [
   ['version', ['3.5.24', '3.6.16', '3.7.0']],
@@ -20,7 +23,14 @@ export const FIELDS: readonly (readonly [string, readonly unknown[]])[] = [
       { proofVolume: { storageClassName: 'slow', minSize: '20Gi' } },
     ],
   ],
-  ['image', ['quay.io/coreos/etcd', 'evil/etcd', 'evil/x.io/coreos/etcd'].map((repository) => ({ repository }))],
+  [
+    'image',
+    [
+      ...['quay.io/coreos/etcd', 'evil/etcd', 'evil/x.io/coreos/etcd'].map((repository) => ({ repository })),
+      { digests: Object.fromEntries(TAGS.map((tag) => [tag, DIGEST])) },
+    ],
+  ],
+  ['imageTagSuffix', ['', '-fips']],
   ['options', [{ logLevel: 'warn' }, { maxTxnOps: 256, snapshotCount: 5000 }]],
   ['extraArgs', [{ 'log-level': 'info' }, { 'max-wals': '3', 'experimental-compaction-batch-limit': '500' }]],
   ['priorityClassName', ['low', 'system-node-critical']],
@@ -120,6 +130,8 @@ export const SETTINGS: { readonly [Name in LimitName]: readonly unknown[] } = {
   cpu: [1, '500m'],
   storageClasses: [['fast'], []],
   imageRepositories: [['quay.io/*'], ['*.io/coreos/etcd'], []],
+  imageTagSuffixes: [['-fips*'], []],
+  imageDigests: [[`v3.6.16@${DIGEST}`, 'v3.7.*'], []],
   flags: [['log-*', 'compaction-batch-limit'], ['max-*'], []],
   priorityClasses: [['low'], []],
   tolerations: [['dedicated'], []],

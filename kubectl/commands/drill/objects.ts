@@ -22,6 +22,8 @@ export const DRILL_MEMBERS = 3;
 const INHERITED = [
   'version',
   'image',
+  'imageRepository',
+  'imageTagSuffix',
   'imagePullSecrets',
   'resources',
   'nodeSelector',

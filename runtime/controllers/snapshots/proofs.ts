@@ -1,5 +1,6 @@
 /** Reconciles the restore tests (proofs) of EtcdSnapshots: observes one test, plans a step and executes it. */
 
+import { missingProgram } from '../../core/pods/private-etcd.ts';
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -63,6 +64,9 @@ const readPodReport = (pod: Stored<Pod>): ProofReport => {
     const end = containerStatus(pod, name)?.state?.terminated;
     if (end === undefined || (end.exitCode === 0 && name !== COMPARE)) continue;
     if (end.reason === 'OOMKilled') return unknownFailure(`${name} ran out of memory and was killed`);
+    // That says nothing about the snapshot.
+    const missing = missingProgram(end.message ?? '');
+    if (missing !== undefined) return unknownFailure(missing);
     return name === RESTORE ? parseEtcdutlFailure(end.message ?? '') : parseProofReport(name, end);
   }
   const detail = [status?.reason, status?.message].filter((part) => part !== undefined).join(': ');

@@ -19,6 +19,28 @@ import { etcdContainer } from '../rollout/state/revision.ts';
 export const imageCheckName = (member: string): string => withNameSuffix(member, `-${IMAGE_CHECK_ROLE}`);
 
 /**
+ * Makes etcd log its version and then exit, because it cannot create its data directory. `--version` would not do: the
+ * controller cannot read logs, and a container that succeeds has no termination message unless it writes one.
+ */
+export const versionArguments = (messageFile: string): readonly string[] => [
+  `--log-outputs=${messageFile}`,
+  '--data-dir=/proc/none',
+  ...['listen-peer', 'listen-client', 'advertise-client'].map((urls) => `--${urls}-urls=http://127.0.0.1:0`),
+];
+
+export type CheckOutcome = {
+  readonly hasRun: boolean;
+  /** Undefined if etcd did not get that far, for example because the image sets a variable that conflicts with a flag. */
+  readonly version: string | undefined;
+};
+
+/** A Pod that an earlier release created runs `--version`, and exits with 0. */
+export const checkOutcome = ({ code, message }: { readonly code: number; readonly message: string }): CheckOutcome => ({
+  hasRun: code === 0 || (code === 1 && message.includes('{"level":"')),
+  version: /"etcd-version":"(\d+\.\d+\.\d+)/.exec(message)?.[1],
+});
+
+/**
  * The Pod has the pull Secrets of the new settings, but neither their resources, which may not fit beside the member,
  * nor the cluster's label, with which it would count against the members' anti-affinity.
  */
@@ -41,7 +63,7 @@ export const imageCheckPod = (
       containers: [
         {
           name: CONTAINER,
-          command: ['/usr/local/bin/etcd', '--version'],
+          command: ['/usr/local/bin/etcd', ...versionArguments('/dev/termination-log')],
           resources: helperResources(wanted, 'etcdctl'),
           ...omitUndefined({ image, imagePullPolicy, securityContext }),
         },

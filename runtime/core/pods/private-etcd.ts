@@ -46,3 +46,12 @@ export const TOKEN_KEY = 'token.key';
 /** Makes etcd accept the tokens that the agent signs, so that reading the copy needs no password. */
 export const agentTokenOption = (work: string): string =>
   `--auth-token=jwt,priv-key=${work}/${TOKEN_KEY},sign-method=HS256`;
+
+/**
+ * Explains a container that could not start because its image lacks one of etcd's programs, as hardened images often
+ * do. Container runtimes report that only in their message.
+ */
+export const missingProgram = (message: string): string | undefined => {
+  const program = /(\/usr\/local\/bin\/etcd(?:utl)?)\W[^\n]{0,80}(?:no such file|not found)/i.exec(message)?.[1];
+  return program && `the etcd image lacks ${program}; use an image that has it (docs/guides/configuring-etcd.md#images)`;
+};

@@ -1,5 +1,6 @@
 /** Reports settings with which members cannot run, which only the user can correct. */
 
+import { imageFields } from '../../../api/etcd-image.ts';
 import { configuredOptions } from '../../../api/etcd-options.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
@@ -21,7 +22,8 @@ const POD_FIELDS = [
 /** A member's settings by the fields of the EtcdCluster from which they come. */
 const byField = (spec: EtcdMemberSpec): Readonly<Record<string, unknown>> => ({
   'spec.version': spec.version,
-  'spec.image': etcdContainer(spec)?.image?.replace(`:v${spec.version}`, ''),
+  'spec.image': imageFields(etcdContainer(spec)?.image, spec.version).image,
+  'spec.imageTagSuffix': imageFields(etcdContainer(spec)?.image, spec.version).imageTagSuffix,
   'spec.resources': etcdContainer(spec)?.resources,
   ...Object.fromEntries(configuredOptions(spec.options).map(({ name, value }) => [`spec.options.${name}`, value])),
   'spec.extraArgs': spec.options?.extraArgs,

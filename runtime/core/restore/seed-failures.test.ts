@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { stepProblem } from './seed-failures.fixture.ts';
-import { describeSeedProblem, outOfMemory, setupProblem } from './seed-failures.ts';
+import { describeSeedProblem, failedStep, outOfMemory, setupProblem } from './seed-failures.ts';
 
 describe('the reason for a seed failure', () => {
   test("is derived from the prefix of the agent's message", () => {
@@ -28,6 +28,15 @@ describe('the reason for a seed failure', () => {
   test("is OutOfMemory only for the steps that have the members' limit", () => {
     assert.equal(outOfMemory('restore', 137, 'it needed more memory than 256Mi').reason, 'OutOfMemory');
     assert.equal(outOfMemory('fetch', 137, 'it needed more memory than 512Mi').reason, 'SeedingFailed');
+  });
+
+  test('names a program that the image lacks, in the words of runc and crun', () => {
+    for (const output of [
+      'unable to start container process: exec: "/usr/local/bin/etcdutl": stat /usr/local/bin/etcdutl: no such file or directory: unknown',
+      'executable file `/usr/local/bin/etcdutl` not found in $PATH: No such file or directory',
+    ]) {
+      assert.match(failedStep('restore', 128, output).detail, /^the etcd image lacks \/usr\/local\/bin\/etcdutl; /);
+    }
   });
 
   test('names what the kubelet or the scheduler misses', () => {

@@ -5,6 +5,7 @@ import { plainText } from '../../../api/util/plain-text.ts';
 import { parseLastLine, parseReport, type Reader } from '../agent-report.ts';
 import type { SeedReason } from '../cluster/hold-reasons.ts';
 import type { ObservedSeed, SeedProblem } from '../cluster/observed.ts';
+import { missingProgram } from '../pods/private-etcd.ts';
 
 type RestoreFailure = ReasonWith<'restoreFailure'>;
 
@@ -50,6 +51,8 @@ const ETCD_STEPS = [...ETCDUTL_STEPS, 'opened', 'survivor'];
 const PANIC_EXIT_CODE = 2;
 
 export const failedStep = (step: string, exitCode: number, output: string): SeedProblem => {
+  const missing = missingProgram(output);
+  if (missing !== undefined) return { reason: 'SeedingFailed', exit: { step, exitCode }, detail: missing };
   // Go prints a stack trace after the cause.
   const line = parseLastLine(/^panic: .*/m.exec(output)?.[0] ?? output);
   const hasPanicked = exitCode === PANIC_EXIT_CODE && ETCDUTL_STEPS.includes(step);

@@ -9,7 +9,7 @@ const SPEC_IMAGE = 'registry.example.org/tenant/etcd:v3.6.17';
 const secrets = { credentialsSecretRef: { name: 's3' }, caBundleSecretRef: { name: 'ca' } };
 const bucket: LocationOf<'s3'> = { kind: 's3', endpoint: 'https://s3', bucket: 'b', key: 'k.db' };
 
-const podFrom = (location: LocationOf<'s3'>, medium: Seeding['spec']['storage']['medium'] = '', memory = '1Gi') => {
+const podFrom = (location: LocationOf<'s3'>, medium: Seeding['spec']['storage']['medium'] = '', memory = '1Gi', image = SPEC_IMAGE) => {
   const { spec } = seedPod({
     namespace: 'shop',
     member: 'orders-0',
@@ -27,7 +27,7 @@ const podFrom = (location: LocationOf<'s3'>, medium: Seeding['spec']['storage'][
       storage: { medium, retention: 'Delete' },
       template: {
         metadata: {},
-        spec: { containers: [{ name: CONTAINER, image: SPEC_IMAGE, resources: { limits: { memory } } }] },
+        spec: { containers: [{ name: CONTAINER, image, resources: { limits: { memory } } }] },
       },
       ...(medium === 'Memory' ? {} : { volumeClaimTemplate: { metadata: {}, spec: {} } }),
     },
@@ -48,6 +48,12 @@ describe('the seed Pod for a snapshot', () => {
     const { all, ...pod } = podFrom({ ...bucket, serviceAccountName: 'backup' });
     assert.deepEqual([pod.serviceAccountName, pod.automountServiceAccountToken], ['backup', false]);
     assert.deepEqual([...new Set(all.map(({ image }) => image))], ['agent:1', 'mirror.example.org/etcd:v3.6.17']);
+  });
+
+  test("keeps the digest of an image from the installation's repository, even if it has a ServiceAccount", () => {
+    const pinned = 'mirror.example.org/etcd:v3.6.17@sha256:abc';
+    const { all } = podFrom({ ...bucket, serviceAccountName: 'backup' }, '', '1Gi', pinned);
+    assert.deepEqual([...new Set(all.map(({ image }) => image))], ['agent:1', pinned]);
   });
 
   test('runs the image from the spec if it has no ServiceAccount, and exposes no Secret to it', () => {

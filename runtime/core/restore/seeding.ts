@@ -324,7 +324,8 @@ export const seedPod = (of: Seeding): Pod => {
   const { spec, member, token, namespace, source } = of;
   const name = incarnationName(member, token);
   const { serviceAccountName, labels } = storeIdentity(of);
-  const trustedImage = serviceAccountName === undefined ? undefined : trustedEtcdImage(of.installation, spec.version);
+  const { image } = spec.template.spec.containers.find((container) => container.name === CONTAINER) ?? {};
+  const trustedImage = serviceAccountName === undefined ? undefined : trustedEtcdImage(of.installation, spec.version, image);
   const { agent, server } = builders(of, helperResources(spec, 'seed'), trustedImage);
   const seedSteps =
     source.from === 'survivor'

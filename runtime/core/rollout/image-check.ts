@@ -1,10 +1,12 @@
-/** Pulls and starts a new etcd image on the members' nodes before any member stops for it. */
+/** Pulls and starts a new etcd image on the members' nodes, and checks its version, before any member stops for it. */
 import { wait } from '../cluster/hold.ts';
 import type { ObservedImageCheck } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { Bootstrapped, Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { creationProblem, isLastingCreationProblem, POD_SETUP_TIMEOUT_MS } from '../pods/container-problems.ts';
+import { checkOutcome } from '../pods/image-check-pod.ts';
+import { missingProgram } from '../pods/private-etcd.ts';
 import { hasAttemptsLeft } from './blame.ts';
 import type { Harm } from './harm.ts';
 import { rolloutRefusal } from './restarts.ts';
@@ -22,6 +24,7 @@ const MAX_OUTPUT_LENGTH = 200;
 
 type Checks = readonly ObservedImageCheck[];
 type CheckPod = NonNullable<ObservedImageCheck['pod']>;
+type Exit = NonNullable<CheckPod['container']['lastExit']>;
 
 const imageOf = ({ spec }: Rollout['update']): string | undefined => etcdContainer(spec)?.image;
 
@@ -37,15 +40,23 @@ const needsCheck = (s: Bootstrapped, rollout: Rollout): boolean =>
 /** A Pod that the API server or its node has rejected, or that was evicted, says nothing about the image. */
 const isSkipped = ({ pod }: ObservedImageCheck): boolean => pod === undefined || pod.endedBecause !== undefined;
 
-const hasPassed = ({ pod }: ObservedImageCheck): boolean => pod?.container.lastExit?.code === 0;
-
-const failureOfCheck = ({ observed: { now } }: Listed, pod: CheckPod): Harm | undefined => {
-  const { container, node, createdAt } = pod;
-  const { code, reason, message } = container.lastExit ?? {};
-  if (code !== undefined) {
-    const output = (message?.trim() || reason)?.slice(-MAX_OUTPUT_LENGTH);
-    return { reason: 'CrashLooping', message: `"etcd --version" exited with code ${code} on node ${node}: ${output}` };
+/** Why an image whose check has ended cannot be used. */
+const harmOfExit = ({ update }: Rollout, exit: Exit, node: string | undefined): Harm | undefined => {
+  const { hasRun, version = update.spec.version } = checkOutcome(exit);
+  if (!hasRun) {
+    const output = missingProgram(exit.message) ?? (exit.message.trim() || exit.reason).slice(-MAX_OUTPUT_LENGTH);
+    return { reason: 'CrashLooping', message: `the image check exited with code ${exit.code} on node ${node}: ${output}` };
   }
+  const message = `${imageOf(update)} runs etcd ${version} on node ${node}, but spec.version is ${update.spec.version}`;
+  return version === update.spec.version ? undefined : { reason: 'VersionUnsupported', message };
+};
+
+const hasPassed = (rollout: Rollout, { pod }: ObservedImageCheck): boolean =>
+  pod?.container.lastExit !== undefined && harmOfExit(rollout, pod.container.lastExit, pod.node) === undefined;
+
+const failureOfCheck = ({ observed: { now } }: Listed, rollout: Rollout, pod: CheckPod): Harm | undefined => {
+  const { container, node, createdAt } = pod;
+  if (container.lastExit !== undefined) return harmOfExit(rollout, container.lastExit, node);
   const problem = creationProblem(container);
   if (problem !== undefined) {
     const isUncertain = !isLastingCreationProblem(container, now - (pod.failingSince ?? createdAt));
@@ -61,7 +72,7 @@ const failureOfCheck = ({ observed: { now } }: Listed, pod: CheckPod): Harm | un
 };
 
 const podsOf = (checks: Checks): readonly CheckPod[] => checks.flatMap(({ pod }) => pod ?? []);
-const unfinished = (checks: Checks): Checks => checks.filter((check) => !isSkipped(check) && !hasPassed(check));
+const unfinished = (rollout: Rollout, checks: Checks): Checks => checks.filter((check) => !isSkipped(check) && !hasPassed(rollout, check));
 const deleteChecks = (pods: readonly CheckPod[]): Step => ({ do: 'DeleteHelperPods', pods: pods.map(named) });
 
 const pollDelay = ({ observed }: Listed, checks: Checks): number =>
@@ -72,9 +83,9 @@ const mayCheck = (s: Bootstrapped): boolean =>
   s.quorum.status.operation === undefined && s.occupied.every(({ serving }) => serving) && !rolloutRefusal(s);
 
 const checkFirst = (s: Listed, rollout: Rollout, checks: Checks): Step | undefined => {
-  const pending = unfinished(checks);
+  const pending = unfinished(rollout, checks);
   const failures = pending.flatMap(({ member, pod }) => {
-    const harm = pod && failureOfCheck(s, pod);
+    const harm = pod && failureOfCheck(s, rollout, pod);
     return harm === undefined ? [] : [{ member, harm }];
   });
   const lasting = failures.find(({ harm }) => harm.isUncertain !== true);
@@ -103,10 +114,10 @@ const checkAgain = (s: Listed, rollout: Rollout, failure: Failure, checks: Check
     const isDue = now - Math.max(imageCheckedAt, Date.parse(failure.time)) >= REPEAT_AFTER_MS;
     return isDue ? { do: 'CheckImage', members: s.occupied.map(({ member }) => member.name) } : undefined;
   }
-  const pending = podsOf(unfinished(checks));
+  const pending = podsOf(unfinished(rollout, checks));
   if (pending.length === 0)
-    return checks.some(hasPassed) ? tryAgain(rollout, failure, 'the image check has passed') : deleteChecks(pods);
-  const hasFailed = pending.some((pod) => failureOfCheck(s, pod) || now - pod.createdAt >= REPEAT_TIMEOUT_MS);
+    return checks.some((check) => hasPassed(rollout, check)) ? tryAgain(rollout, failure, 'the image check has passed') : deleteChecks(pods);
+  const hasFailed = pending.some((pod) => failureOfCheck(s, rollout, pod) || now - pod.createdAt >= REPEAT_TIMEOUT_MS);
   const message = `checking ${imageOf(rollout.update)} again`;
   return hasFailed ? deleteChecks(pods) : { ...wait('RollingOut', message, pollDelay(s, checks)), holdsBack: [] };
 };

@@ -101,7 +101,10 @@ export type ProofJobOptions = {
   readonly installation: Installation;
 };
 
-/** The members' image with the tag of another version. It is from the same repository, so the node can pull it. */
+/**
+ * The members' image with the tag of another version. It is from the same repository, so the node can pull it. An image
+ * with a tag suffix or a digest stays as it is, because neither carries over to another version.
+ */
 export const etcdImage = (member: EtcdMemberSpec | undefined, version: string): string => {
   const image = member?.template.spec.containers.find(({ name }) => name === CONTAINER)?.image;
   if (image === undefined) return `${DEFAULT_IMAGE_REPOSITORY}:v${version}`;
@@ -175,10 +178,11 @@ export const proofJob = (options: ProofJobOptions): Job => {
     resources: helperResources(options.member, 'fetch'),
     volumeMounts: [work],
   });
+  const wanted = etcdImage(options.member, options.etcdVersion);
   const image =
     store.serviceAccountName === undefined
-      ? etcdImage(options.member, options.etcdVersion)
-      : trustedEtcdImage(options.installation, options.etcdVersion);
+      ? wanted
+      : trustedEtcdImage(options.installation, options.etcdVersion, wanted);
   const etcd = (name: string, command: readonly string[]): Container => ({
     name,
     image,

@@ -5,7 +5,8 @@ import type { StoreProxy } from './proxy.ts';
 export type Installation = {
   /**
    * The etcd image repository for Pods with a ServiceAccount. Cloud providers and service meshes give the account's
-   * identity to every container in a Pod, so such a Pod must not run an image chosen in an EtcdCluster.
+   * identity to every container in a Pod, so such a Pod must not run an image from a repository that an
+   * EtcdCluster chooses.
    */
   readonly etcdRepository: string;
   /** Whether the agent may authenticate to a store with its node's cloud identity. */
@@ -18,6 +19,9 @@ export const DEFAULT_INSTALLATION: Installation = {
   nodeIdentity: false,
 };
 
-/** The etcd image for a Pod with a ServiceAccount. */
-export const trustedEtcdImage = ({ etcdRepository }: Installation, version: string): string =>
-  `${etcdRepository}:v${version}`;
+/**
+ * The etcd image for a Pod with a ServiceAccount. `wanted` keeps its tag and digest if it is from the trusted
+ * repository, so that such a Pod can be pinned too.
+ */
+export const trustedEtcdImage = ({ etcdRepository }: Installation, version: string, wanted = ''): string =>
+  wanted.startsWith(`${etcdRepository}:v`) ? wanted : `${etcdRepository}:v${version}`;

@@ -140,3 +140,13 @@ test('a snapshot that has been blocked for long is checked once a minute', async
   await harness.advance(10 * MINUTE);
   assert.equal(harness.writes.length - before, 10);
 });
+
+test('an image without etcdutl blocks the restore test, and is not blamed on the snapshot', async () => {
+  const harness = createBackupHarness('2026-11-30T08:10:00Z');
+  harness.outcome.startError = 'exec: "/usr/local/bin/etcdutl": stat /usr/local/bin/etcdutl: no such file or directory';
+  harness.apply({ proof: { every: 1 } });
+  await harness.advance(2 * MINUTE);
+  const { proof, conditions } = harness.snapshots[0]?.status ?? {};
+  assert.equal(proof?.result, 'Blocked');
+  assert.match(JSON.stringify(conditions), /the etcd image lacks \/usr\/local\/bin\/etcdutl/);
+});

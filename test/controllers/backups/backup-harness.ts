@@ -102,6 +102,8 @@ export const createBackupHarness = (start: string) => {
     snapshot: 'stored' | 'refused' | 'unreachable' | 'hangs';
     proof: ProofReport | 'hangs';
     keyID?: string;
+    /** The container runtime's error if etcdutl cannot start in a restore test. */
+    startError?: string;
   } = {
     snapshot: 'stored',
     proof: { done: true, etcdVersion: '3.6.16', revision: '7', keys: '3', hash: 1, compared: ['sha256'] },
@@ -155,6 +157,13 @@ export const createBackupHarness = (start: string) => {
     }
     if ((proof ? outcome.proof : outcome.snapshot) === 'hangs') {
       if (live === undefined) store.put(resources.pods, { metadata, status: { phase: 'Running' } } as never);
+      return;
+    }
+    if (proof && outcome.startError !== undefined) {
+      const terminated = { exitCode: 128, reason: 'StartError', message: outcome.startError };
+      const pod = { metadata, status: { phase: 'Failed', initContainerStatuses: [{ name: 'restore', state: { terminated } }] } };
+      store.put(resources.pods, pod as never);
+      judge(job, pod as never);
       return;
     }
     if (live?.status?.containerStatuses !== undefined) {

@@ -6,7 +6,7 @@ import { quantityToNumber } from '../../../api/util/quantity.ts';
 import { POLICY_CRD } from '../../../functions/policy/pipeline.ts';
 import { type KubeObject, type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { PRIVATE_REPOSITORY, SECRETS, type SecretName } from '../../bad-commits/clusters.ts';
-import { INJECT, NOT_ETCD } from '../../bad-commits/members.ts';
+import { INJECT, NOT_ETCD, OLDER_DIGEST } from '../../bad-commits/members.ts';
 import type { PolicyPatch } from '../../bad-commits/row.ts';
 import { StatusError } from '../../fakes/fake-kube-store.ts';
 import type { PodFailure } from '../../fakes/fake-kubelet.ts';
@@ -23,6 +23,8 @@ export const CRDS: Resource = {
 export const OUT_OF_MEMORY = { exit: { exitCode: 137, reason: 'OOMKilled', terminationMessage: '' } };
 const UNPULLABLE = { waiting: { reason: 'ImagePullBackOff', message: 'not found' } };
 const UNAUTHORIZED = { waiting: { reason: 'ImagePullBackOff', message: '401 Unauthorized' } };
+
+const NO_ETCD = 'exec: "/usr/local/bin/etcd": stat /usr/local/bin/etcd: no such file or directory: unknown';
 
 const MEBIBYTE = 2 ** 20;
 const NODE_LABELS = ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'];
@@ -45,9 +47,10 @@ const memoryOfEtcd = (pod: Pod): number =>
 
 export const failureOf = (pod: Pod): PodFailure | undefined => {
   const image = etcdOf(pod)?.image ?? '';
-  if (/\.99$|\.invalid\//.test(image)) return UNPULLABLE;
+  if (/\.99$|\.invalid\/|-fisp$/.test(image)) return UNPULLABLE;
+  if (image.endsWith(OLDER_DIGEST)) return { version: '3.5.24' };
   if (image.startsWith(NOT_ETCD))
-    return { exit: { exitCode: 128, reason: 'StartError', terminationMessage: 'no etcd' } };
+    return { exit: { exitCode: 128, reason: 'StartError', terminationMessage: NO_ETCD } };
   if (fitsNoNode(pod)) return { unschedulable: true };
   if (memoryOfEtcd(pod) < 16 * MEBIBYTE) return OUT_OF_MEMORY;
   if (/9999999999999h|PriorityRequest/.test(pod.metadata?.annotations?.[ANNOTATIONS.config] ?? ''))
