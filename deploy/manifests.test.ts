@@ -77,6 +77,8 @@ test('one kustomization installs everything that an EtcdCluster needs', () => {
     ['ValidatingAdmissionPolicyBinding', 'etcd-operator-protection'],
     ['ValidatingAdmissionPolicy', 'etcd-operator-no-way-back'],
     ['ValidatingAdmissionPolicyBinding', 'etcd-operator-no-way-back'],
+    ['ValidatingAdmissionPolicy', 'etcd-operator-last-snapshot'],
+    ['ValidatingAdmissionPolicyBinding', 'etcd-operator-last-snapshot'],
     ['ValidatingAdmissionPolicy', 'etcd-operator-runtime-secrets'],
     ['ValidatingAdmissionPolicyBinding', 'etcd-operator-runtime-secrets'],
     ['ValidatingAdmissionPolicy', 'etcd-operator-unrelated-secrets'],

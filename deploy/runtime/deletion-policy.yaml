@@ -131,12 +131,10 @@ spec:
   variables:
     - name: storage
       expression: 'dyn(oldObject).?spec.?storage.orValue({})'
-    # Whether the controller takes a final snapshot first. Foreground deletion leaves no time for one, and a paused
-    # cluster has no member to read from.
+    # Whether the controller takes a final snapshot first. A paused cluster has no member to read from.
     - name: isSaved
       expression: >-
         has(oldObject.metadata.finalizers) && 'etcd-operator.cozystack.io/last-snapshot' in oldObject.metadata.finalizers &&
-        !(has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Foreground') &&
         dyn(oldObject).?spec.?replicas.orValue(3) != 0
   validations:
     - expression: variables.isSaved || variables.storage.?medium.orValue('') != 'Memory'
@@ -153,3 +151,47 @@ metadata:
 spec:
   policyName: etcd-operator-no-way-back
   validationActions: [Warn]
+---
+# In a foreground deletion, which Crossplane and Argo CD use, the garbage collector deletes an object's dependents at
+# once, whatever its finalizers. This policy makes it wait until the controller has taken the last snapshot and removed
+# its finalizer, as it does in a background deletion. The garbage collector retries by itself.
+#
+# The API server evaluates it with each EtcdCluster in the object's namespace as the parameter.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcd-operator-last-snapshot
+spec:
+  # An API server that does not know the kind of the parameter yet must not block any deletion.
+  failurePolicy: Ignore
+  paramKind: {apiVersion: etcd-operator.cozystack.io/v1alpha2, kind: EtcdCluster}
+  matchConstraints:
+    objectSelector:
+      matchExpressions:
+        - {key: etcd-operator.cozystack.io/cluster, operator: Exists}
+    resourceRules:
+      - apiGroups: ['*']
+        apiVersions: ['*']
+        operations: [DELETE]
+        resources: ['*']
+        scope: Namespaced
+  matchConditions:
+    # The second name applies without kube-controller-manager's --use-service-account-credentials.
+    - name: by-the-garbage-collector
+      expression: >-
+        request.userInfo.username in ['system:serviceaccount:kube-system:generic-garbage-collector',
+        'system:kube-controller-manager']
+  validations:
+    - expression: >-
+        !('etcd-operator.cozystack.io/last-snapshot' in dyn(params).metadata.?finalizers.orValue([])) ||
+        !dyn(oldObject).metadata.?ownerReferences.orValue([]).exists(owner, owner.uid == dyn(params).metadata.uid)
+      message: its EtcdCluster is waiting for its last snapshot
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-last-snapshot
+spec:
+  policyName: etcd-operator-last-snapshot
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]

@@ -7,6 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import jsonpatch from 'fast-json-patch';
+import { LAST_SNAPSHOT_FINALIZER } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { apiVersionOf, type JsonPatchOperation, type Resource, resources } from '../../runtime/ports/kube.ts';
 import { applyFields, conflictsOf, type ListTypes, type Owners, takeFields } from './fake-kube-apply.ts';
@@ -524,6 +525,8 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
           for (const other of inside) if (other.object.metadata.deletionTimestamp === undefined) markDeleted(other, {});
           if (inside.length === 0 && finalizers.length === 0) remove(entry);
         } else if (finalizers.includes('foregroundDeletion')) {
+          // As the admission policy etcd-operator-last-snapshot does.
+          if (finalizers.includes(LAST_SNAPSHOT_FINALIZER)) continue;
           for (const other of dependents) {
             if (other.object.metadata.deletionTimestamp !== undefined) continue;
             const owners = (other.object.metadata.ownerReferences ?? []) as (JsonObject & { uid: string })[];

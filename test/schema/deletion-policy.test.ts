@@ -1,9 +1,12 @@
 /** Tests against a real API server which EtcdClusters the admission policy allows to be deleted. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { ANNOTATIONS, API_VERSION, LAST_SNAPSHOT_FINALIZER } from '../../api/names.ts';
+import { ANNOTATIONS, API_VERSION, clusterLabels, LAST_SNAPSHOT_FINALIZER } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { startTimeout } from '../timeout.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
@@ -154,7 +157,7 @@ test('a storage size that is too small for etcd is accepted with a warning', asy
 test('deleting an EtcdCluster that waits for a final snapshot warns only if none can be taken', async () => {
   for (const [propagation, overrides, warning] of [
     ['Background', { storage: { medium: 'Memory' } }, /^$/],
-    ['Foreground', { storage: { medium: 'Memory' } }, /in memory and is lost/],
+    ['Foreground', { storage: { medium: 'Memory' } }, /^$/],
     ['Background', { storage: { retainFor: '0h' } }, /^$/],
     ['Background', { storage: { retainFor: '0h' }, replicas: 0 }, /volumes are deleted with it/],
   ] as const) {
@@ -165,6 +168,60 @@ test('deleting an EtcdCluster that waits for a final snapshot warns only if none
     assert.equal(code, 200);
     assert.match(warnings, warning);
   }
+});
+
+test('the garbage collector keeps the objects of a cluster that is deleted in the foreground until its last snapshot', async (t) => {
+  const collector = 'system:kube-controller-manager';
+  const PODS = '/api/v1/namespaces/default/pods';
+  const createWithPod = async (name: string, finalizers: readonly string[]): Promise<void> => {
+    const spec = { version: '3.6.16' };
+    const { body } = await server.request('POST', CLUSTERS, { ...KIND, metadata: { name, finalizers }, spec });
+    const ownerReferences = [{ ...KIND, name, uid: body.metadata.uid, controller: true, blockOwnerDeletion: true }];
+    const metadata = { name, labels: clusterLabels(name), ownerReferences };
+    const pod = await server.request('POST', PODS, { metadata, spec: { containers: [{ name: 'etcd', image: 'x' }] } });
+    assert.equal(pod.code, 201, pod.body.message);
+  };
+  const waitUntil = async (what: string, holds: () => Promise<boolean>): Promise<void> => {
+    const hasExpired = startTimeout(60_000);
+    while (!(await holds())) {
+      assert.ok(!hasExpired(), what);
+      await pause(50);
+    }
+  };
+  const isGone = async (path: string): Promise<boolean> => (await server.request('GET', path)).code === 404;
+  const tryDelete = async (as: string) => (await server.request('DELETE', `${PODS}/held?dryRun=All`, undefined, as)).code;
+
+  await createWithPod('held', [LAST_SNAPSHOT_FINALIZER]);
+  await createWithPod('plain', []);
+  await waitUntil('the API server knows the cluster', async () => (await tryDelete(collector)) === 422);
+  assert.equal(await tryDelete(USER), 200);
+  for (const name of ['held', 'plain']) await remove(name, 'Foreground');
+
+  const kubeconfig = JSON.parse(await readFile(server.kubeconfig, 'utf8'));
+  kubeconfig.users[0].user.as = collector;
+  await writeFile(`${server.kubeconfig}-collector`, JSON.stringify(kubeconfig));
+  const flags = ['--controllers=garbagecollector', '--leader-elect=false', '--secure-port=0'];
+  const controllers = spawn(
+    server.binary('kube-controller-manager'),
+    [`--kubeconfig=${server.kubeconfig}-collector`, ...flags],
+    { stdio: ['ignore', 'ignore', 'pipe'] },
+  );
+  const ended = once(controllers, 'exit');
+  t.after(async () => {
+    controllers.kill('SIGKILL');
+    await ended;
+  });
+  let log = '';
+  controllers.stderr.on('data', (chunk) => {
+    log += chunk;
+  });
+
+  await waitUntil('the cluster without the finalizer is deleted', () => isGone(`${CLUSTERS}/plain`));
+  await waitUntil('the garbage collector is refused', async () => log.includes('waiting for its last snapshot'));
+  assert.equal(await isGone(`${PODS}/held`), false);
+  await server.request('PATCH', `${CLUSTERS}/held`, { metadata: { finalizers: ['foregroundDeletion'] } });
+  await waitUntil('the cluster is deleted after its snapshot', () => isGone(`${CLUSTERS}/held`));
+  assert.equal(await isGone(`${PODS}/held`), true);
 });
 
 test('the policy does not block the deletion of a namespace', async () => {

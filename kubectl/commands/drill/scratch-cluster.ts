@@ -108,7 +108,7 @@ export class ScratchCluster {
     await this.waitFor('the cluster to serve', () => this.#is('Available'));
   }
 
-  /** Foreground deletion stops the members at once, without a last snapshot and without closing the archive. */
+  /** The cluster's annotation skips the last snapshot and the closing of the archive, so the members stop at once. */
   async destroy(): Promise<void> {
     const { kube } = this.connection;
     await kube.delete(this.ref(resources.etcdclusters), { propagationPolicy: 'Foreground' });

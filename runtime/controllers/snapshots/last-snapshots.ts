@@ -35,7 +35,9 @@ const deletionPolicy = (
   const isOrphaned = ({ metadata: { ownerReferences = [] } }: Stored<EtcdMember>): boolean =>
     !ownerReferences.some(({ controller }) => controller === true);
   if (metadata.finalizers?.includes('orphan') === true || members.some(isOrphaned)) return 'orphan';
-  return metadata.finalizers?.includes('foregroundDeletion') === true ? 'foreground' : 'background';
+  // The admission policy etcd-operator-last-snapshot keeps the members, which makes this a background deletion.
+  const areKept = members.length > 0 && members.every((member) => member.metadata.deletionTimestamp === undefined);
+  return metadata.finalizers?.includes('foregroundDeletion') === true && !areKept ? 'foreground' : 'background';
 };
 
 const stateOf = (cluster: ObservedCluster | undefined): LastSnapshotObserved['members'] => {

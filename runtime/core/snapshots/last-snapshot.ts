@@ -20,7 +20,10 @@ export type LastSnapshotObserved = {
   readonly uid: string;
   /** Whether the EtcdCluster has the finalizer. */
   readonly held: boolean;
-  /** How the EtcdCluster is being deleted, or undefined if it is not. */
+  /**
+   * How the EtcdCluster is being deleted, or undefined if it is not. `foreground` means that Kubernetes is already
+   * deleting the members.
+   */
   readonly deletion: 'background' | 'foreground' | 'orphan' | undefined;
   /** Whether the user has set the `skip-last-snapshot` annotation. */
   readonly declined: boolean;
@@ -134,7 +137,7 @@ const planSnapshotAndFinalizer = (observed: LastSnapshotObserved): LastSnapshotD
   // The cluster's other objects may already be gone, so this must not depend on them.
   if (deletion === 'foreground' && observed.losesData !== false) {
     return releaseWithoutSnapshot(
-      'the EtcdCluster was deleted in the foreground, so Kubernetes terminates the members immediately',
+      'the EtcdCluster was deleted in the foreground, and the admission policy etcd-operator-last-snapshot did not keep its members',
     );
   }
   if (!hasData) return { step: { do: 'Release' } };

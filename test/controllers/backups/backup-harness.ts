@@ -294,6 +294,10 @@ export const createBackupHarness = (start: string) => {
       store.delete({ resource: resources.etcdclusters, namespace: NAMESPACE, name: CLUSTER }, { propagationPolicy });
       enqueueAll();
     },
+    deleteMember: () => {
+      store.delete({ resource: resources.etcdmembers, namespace: NAMESPACE, name: 'demo-0' });
+      enqueueAll();
+    },
     change: <T extends KubeObject>(resource: Resource<T>, name: string, annotations: Record<string, string>) => {
       store.write(
         { resource, namespace: NAMESPACE, name },

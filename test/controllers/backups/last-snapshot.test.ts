@@ -81,13 +81,27 @@ describe('an in-memory EtcdCluster', () => {
     assert.deepEqual([harness.clusterExists, phaseOf(harness)], [false, 'Complete']);
   });
 
-  test('does not wait for a snapshot when it is deleted with the Foreground or Orphan policy', async () => {
-    const foreground = await settled();
-    foreground.remove('Foreground');
-    await foreground.advance(1_000);
-    assert.deepEqual(foreground.finalizers, ['foregroundDeletion'], 'Kubernetes waits for the EtcdMember');
-    assert.deepEqual(eventReasons(foreground), ['LastSnapshotMissing']);
+  test('keeps its members for the last snapshot when it is deleted in the foreground', async () => {
+    const harness = await settled();
+    harness.remove('Foreground');
+    await harness.advance(MINUTE);
+    assert.equal(phaseOf(harness), 'Complete');
+    assert.deepEqual(eventReasons(harness), ['LastSnapshotRunning', 'LastSnapshotTaken']);
+    assert.deepEqual(harness.finalizers, ['foregroundDeletion'], 'Kubernetes waits for the EtcdMember');
+  });
 
+  test('stops waiting for the snapshot if a foreground deletion reaches its members anyway', async () => {
+    const harness = await settled();
+    harness.outcome.snapshot = 'hangs';
+    harness.remove('Foreground');
+    await harness.advance(1_000);
+    harness.deleteMember();
+    await harness.advance(1_000);
+    assert.deepEqual(harness.finalizers, ['foregroundDeletion']);
+    assert.deepEqual(eventReasons(harness), ['LastSnapshotRunning', 'LastSnapshotMissing']);
+  });
+
+  test('does not wait for a snapshot when it is deleted with the Orphan policy', async () => {
     const orphaned = await settled();
     orphaned.remove('Orphan');
     await orphaned.advance(1_000);
