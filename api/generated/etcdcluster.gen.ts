@@ -2219,6 +2219,15 @@ export interface EtcdClusterImage {
    * Image repository without a tag or digest. The tag comes from spec.version. Defaults to the repository that the operator was installed with.
    */
   repository?: string;
+  /**
+   * Digests by tag, such as v3.6.16. Members and helper Pods run the image with the digest of the tag that follows from version and imageTagSuffix.
+   */
+  digests?: {
+    /**
+     * Image digest, as sha256 followed by a colon and 64 hexadecimal digits.
+     */
+    [k: string]: string;
+  };
 }
 export interface EtcdClusterCrossplaneCompositionRef {
   name: string;
@@ -2370,6 +2379,14 @@ export interface EtcdClusterSpec {
    * The etcd container image.
    */
   image?: EtcdClusterImage;
+  /**
+   * The same as image.repository, for compatibility with cozystack/etcd-operator manifests.
+   */
+  imageRepository?: string;
+  /**
+   * Text to append to the image's tag, which is v followed by the version. For example, -fips.
+   */
+  imageTagSuffix?: string;
   /**
    * Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The member gets a new volume, and the move needs room for one more member. Defaults to false.
    */

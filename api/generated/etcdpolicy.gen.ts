@@ -106,9 +106,17 @@ export interface EtcdPolicyLimits {
    */
   storageClasses?: string[];
   /**
-   * Allowed values of image.repository, without a tag.
+   * Allowed values of image.repository and imageRepository, without a tag.
    */
   imageRepositories?: string[];
+  /**
+   * Allowed values of imageTagSuffix.
+   */
+  imageTagSuffixes?: string[];
+  /**
+   * Allowed entries of image.digests, each as the tag, an at sign and the digest.
+   */
+  imageDigests?: string[];
   /**
    * Allowed etcd flags in extraArgs, without the prefix experimental-. A field of options counts as its flag.
    */

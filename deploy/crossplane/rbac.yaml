@@ -12,6 +12,10 @@ rules:
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdmembers, etcdquorums, etcdsnapshotschedules, etcddefragpolicies]
     verbs: [get, list, watch, create, update, patch, delete]
+  # For a platform's own Compositions. Crossplane grants itself access to EtcdClusters.
+  - apiGroups: [etcd-operator.cozystack.io]
+    resources: [etcdusers, etcdsnapshots, etcdrestores, etcddefrags]
+    verbs: [get, list, watch, create, update, patch, delete]
   # The policy step reads EtcdPolicies and the labels of the EtcdCluster's namespace.
   - apiGroups: [etcd-operator.cozystack.io]
     resources: [etcdpolicies]

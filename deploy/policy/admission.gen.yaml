@@ -23,10 +23,16 @@ spec:
           operator: Exists
   matchConditions:
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   validations:
     - expression: (oldObject != null && dyn(object).spec.destination == dyn(oldObject).spec.destination) ||
+        !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
       reason: Forbidden
       message: you need permission to create Pods to set spec.destination of an object labelled etcd-operator.cozystack.io/generated;
@@ -64,8 +70,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Enforce'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -138,14 +147,34 @@ spec:
     - name: imageRepositories
       expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
-        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
-        'spec.image.repository ' + value + ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' :
-        variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        [[variables.was.?image.?repository, variables.was.?imageRepository].filter(field, field.hasValue()).map(field,
+        string(field.value()))].map(before, ([variables.now.?image.?repository, variables.now.?imageRepository].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
+        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.image.repository ' + value + ' (allowed: ' +
+        (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: imageTagSuffixes
+      expression: "has(variables.limits.imageTagSuffixes) ? [variables.limits.imageTagSuffixes.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')].map(before,
+        ([variables.now.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.imageTagSuffix ' +
+        value + ' (allowed: ' + (variables.limits.imageTagSuffixes.size() == 0 ? 'none' :
+        variables.limits.imageTagSuffixes.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
+    - name: imageDigests
+      expression: "has(variables.limits.imageDigests) ? [variables.limits.imageDigests.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?image.?digests.orValue({})].map(digests, digests.map(tag, string(tag) + '@' +
+        string(digests[tag])))[0]].map(before, ([variables.now.?image.?digests.orValue({})].map(digests, digests.map(tag,
+        string(tag) + '@' + string(digests[tag])))[0]).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.image.digests ' + value + ' (allowed: ' +
+        (variables.limits.imageDigests.size() == 0 ? 'none' : variables.limits.imageDigests.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: flags
       expression: "has(variables.limits.flags) ? [variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?options.orValue({}).map(name,
@@ -484,11 +513,12 @@ spec:
         0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
-        variables.storageClasses + variables.imageRepositories + variables.flags + variables.priorityClasses +
-        variables.tolerations + variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers +
-        variables.certificateNames + variables.serviceTypes + variables.serviceAnnotations + variables.secrets +
-        variables.storeEndpoints + variables.storeLocations + variables.ifBackupExists + variables.storeIdentities +
-        variables.serviceAccounts + variables.allowUsers + variables.allowPlaintext
+        variables.storageClasses + variables.imageRepositories + variables.imageTagSuffixes + variables.imageDigests +
+        variables.flags + variables.priorityClasses + variables.tolerations + variables.nodeLabels + variables.affinityNamespaces
+        + variables.metadata + variables.issuers + variables.certificateNames + variables.serviceTypes +
+        variables.serviceAnnotations + variables.secrets + variables.storeEndpoints + variables.storeLocations +
+        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
+        variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -535,8 +565,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Enforce'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -609,14 +642,34 @@ spec:
     - name: imageRepositories
       expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
-        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
-        'spec.image.repository ' + value + ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' :
-        variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        [[variables.was.?image.?repository, variables.was.?imageRepository].filter(field, field.hasValue()).map(field,
+        string(field.value()))].map(before, ([variables.now.?image.?repository, variables.now.?imageRepository].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
+        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.image.repository ' + value + ' (allowed: ' +
+        (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: imageTagSuffixes
+      expression: "has(variables.limits.imageTagSuffixes) ? [variables.limits.imageTagSuffixes.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')].map(before,
+        ([variables.now.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.imageTagSuffix ' +
+        value + ' (allowed: ' + (variables.limits.imageTagSuffixes.size() == 0 ? 'none' :
+        variables.limits.imageTagSuffixes.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
+    - name: imageDigests
+      expression: "has(variables.limits.imageDigests) ? [variables.limits.imageDigests.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?image.?digests.orValue({})].map(digests, digests.map(tag, string(tag) + '@' +
+        string(digests[tag])))[0]].map(before, ([variables.now.?image.?digests.orValue({})].map(digests, digests.map(tag,
+        string(tag) + '@' + string(digests[tag])))[0]).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.image.digests ' + value + ' (allowed: ' +
+        (variables.limits.imageDigests.size() == 0 ? 'none' : variables.limits.imageDigests.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: flags
       expression: "has(variables.limits.flags) ? [variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?options.orValue({}).map(name,
@@ -955,11 +1008,12 @@ spec:
         0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
-        variables.storageClasses + variables.imageRepositories + variables.flags + variables.priorityClasses +
-        variables.tolerations + variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers +
-        variables.certificateNames + variables.serviceTypes + variables.serviceAnnotations + variables.secrets +
-        variables.storeEndpoints + variables.storeLocations + variables.ifBackupExists + variables.storeIdentities +
-        variables.serviceAccounts + variables.allowUsers + variables.allowPlaintext
+        variables.storageClasses + variables.imageRepositories + variables.imageTagSuffixes + variables.imageDigests +
+        variables.flags + variables.priorityClasses + variables.tolerations + variables.nodeLabels + variables.affinityNamespaces
+        + variables.metadata + variables.issuers + variables.certificateNames + variables.serviceTypes +
+        variables.serviceAnnotations + variables.secrets + variables.storeEndpoints + variables.storeLocations +
+        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
+        variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -1007,8 +1061,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Audit'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -1081,14 +1138,34 @@ spec:
     - name: imageRepositories
       expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?image.?repository].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
-        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
-        'spec.image.repository ' + value + ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' :
-        variables.limits.imageRepositories.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        [[variables.was.?image.?repository, variables.was.?imageRepository].filter(field, field.hasValue()).map(field,
+        string(field.value()))].map(before, ([variables.now.?image.?repository, variables.now.?imageRepository].filter(field,
+        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
+        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.image.repository ' + value + ' (allowed: ' +
+        (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+    - name: imageTagSuffixes
+      expression: "has(variables.limits.imageTagSuffixes) ? [variables.limits.imageTagSuffixes.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')].map(before,
+        ([variables.now.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')).filter(value, !(value in
+        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.imageTagSuffix ' +
+        value + ' (allowed: ' + (variables.limits.imageTagSuffixes.size() == 0 ? 'none' :
+        variables.limits.imageTagSuffixes.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
+    - name: imageDigests
+      expression: "has(variables.limits.imageDigests) ? [variables.limits.imageDigests.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
+        [[variables.was.?image.?digests.orValue({})].map(digests, digests.map(tag, string(tag) + '@' +
+        string(digests[tag])))[0]].map(before, ([variables.now.?image.?digests.orValue({})].map(digests, digests.map(tag,
+        string(tag) + '@' + string(digests[tag])))[0]).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.image.digests ' + value + ' (allowed: ' +
+        (variables.limits.imageDigests.size() == 0 ? 'none' : variables.limits.imageDigests.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: flags
       expression: "has(variables.limits.flags) ? [variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
         request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?options.orValue({}).map(name,
@@ -1427,11 +1504,12 @@ spec:
         0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
-        variables.storageClasses + variables.imageRepositories + variables.flags + variables.priorityClasses +
-        variables.tolerations + variables.nodeLabels + variables.affinityNamespaces + variables.metadata + variables.issuers +
-        variables.certificateNames + variables.serviceTypes + variables.serviceAnnotations + variables.secrets +
-        variables.storeEndpoints + variables.storeLocations + variables.ifBackupExists + variables.storeIdentities +
-        variables.serviceAccounts + variables.allowUsers + variables.allowPlaintext
+        variables.storageClasses + variables.imageRepositories + variables.imageTagSuffixes + variables.imageDigests +
+        variables.flags + variables.priorityClasses + variables.tolerations + variables.nodeLabels + variables.affinityNamespaces
+        + variables.metadata + variables.issuers + variables.certificateNames + variables.serviceTypes +
+        variables.serviceAnnotations + variables.secrets + variables.storeEndpoints + variables.storeLocations +
+        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
+        variables.allowPlaintext
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
@@ -1480,8 +1558,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Enforce'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -1551,8 +1632,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Audit'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -1626,8 +1710,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Enforce'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -1797,8 +1884,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Enforce'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -1965,8 +2055,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Audit'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -2138,8 +2231,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Enforce'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -2310,8 +2406,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Enforce'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -2478,8 +2577,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Audit'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -2646,8 +2748,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Enforce'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -2803,8 +2908,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Audit'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -2960,8 +3068,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Enforce'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -3031,8 +3142,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Enforce'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})
@@ -3103,8 +3217,11 @@ spec:
     - name: mode
       expression: params.spec.mode == 'Audit'
     - name: by-a-user
-      expression: '!(request.userInfo.username in
-        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])'
+      expression: "!(request.userInfo.username in
+        [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
+        \"]) || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))"
   variables:
     - name: now
       expression: dyn(object).?spec.orValue({})

@@ -22,18 +22,25 @@ spec:
         operations: [UPDATE]
         resources: [etcdsnapshotschedules]
   matchConditions:
+    # Crossplane counts as a user when it applies an object for a Composition of another kind, such as a platform's own.
     - name: by-a-user
       expression: >-
         !(request.userInfo.username in ['system:serviceaccount:crossplane-system:crossplane',
-        'system:serviceaccount:etcd-operator-system:etcd-operator-runtime'])
+        'system:serviceaccount:etcd-operator-system:etcd-operator-runtime']) ||
+        dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner,
+        owner.?controller.orValue(false) && !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))
     - name: not-a-schedule-of-the-user
       expression: >-
         request.resource.resource != 'etcdsnapshotschedules' ||
         dyn(oldObject.metadata).?ownerReferences.orValue([]).exists(owner,
         owner.kind == 'EtcdCluster' && owner.?controller.orValue(false))
   variables:
+    # Crossplane's permissions are not those of the tenant for whom it composes.
     - name: canDeletePods
-      expression: authorizer.group('').resource('pods').namespace(request.namespace).check('delete').allowed()
+      expression: >-
+        !dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        authorizer.group('').resource('pods').namespace(request.namespace).check('delete').allowed()
     - name: composition
       expression: 'dyn(object).?spec.?crossplane.orValue({})'
     - name: compositionBefore

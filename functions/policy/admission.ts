@@ -32,9 +32,19 @@ export const OPERATOR_ACCOUNTS = [
   'system:serviceaccount:etcd-operator-system:etcd-operator-runtime',
 ];
 
+/**
+ * Crossplane applies this object for a Composition of another kind, such as a platform's own, whose values may come from
+ * a tenant. It always makes the composite resource the controller, and has other field managers for its own writes to an
+ * EtcdCluster. deploy/policy/guard.yaml has the same expression.
+ */
+const COMPOSED_BY_ANOTHER_KIND =
+  "dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') && " +
+  'dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, ' +
+  `owner.?controller.orValue(false) && !owner.apiVersion.startsWith('${GROUP}/'))`;
+
 const BY_A_USER = {
   name: 'by-a-user',
-  expression: `!(request.userInfo.username in ${JSON.stringify(OPERATOR_ACCOUNTS)})`,
+  expression: `!(request.userInfo.username in ${JSON.stringify(OPERATOR_ACCOUNTS)}) || ${COMPOSED_BY_ANOTHER_KIND}`,
 };
 
 type Requests = { readonly operations: readonly ('CREATE' | 'UPDATE')[]; readonly objectSelector?: object };
@@ -156,6 +166,8 @@ const labelGuard = (): object[] =>
         {
           expression:
             '(oldObject != null && dyn(object).spec.destination == dyn(oldObject).spec.destination) || ' +
+            // Crossplane's permissions are not those of the tenant.
+            `!(${COMPOSED_BY_ANOTHER_KIND}) && ` +
             "authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()",
           reason: 'Forbidden',
           message:

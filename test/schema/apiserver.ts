@@ -42,7 +42,7 @@ export interface ApiServer extends AsyncDisposable {
    */
   request(method: string, path: string, body?: unknown, as?: string): Promise<ApiResponse>;
   /** Server-side applies an object as this field manager, forcing conflicts. */
-  apply(path: string, manager: string, object: object): Promise<ApiResponse>;
+  apply(path: string, manager: string, object: object, as?: string): Promise<ApiResponse>;
   /** Path of another Kubernetes binary of the same version as this server. */
   binary(name: string): string;
   /** Path of a kubeconfig, for processes that a test starts itself. */
@@ -289,8 +289,8 @@ export const startDedicatedServer = async (
       etcdURL: `http://127.0.0.1:${client}`,
       binary: (name) => binaryPath(build, name),
       request: (method, path, body, as) => send(method, path, body, undefined, as),
-      apply: (path, manager, object) =>
-        send('PATCH', `${path}?fieldManager=${manager}&force=true`, object, 'apply-patch+yaml'),
+      apply: (path, manager, object, as) =>
+        send('PATCH', `${path}?fieldManager=${manager}&force=true`, object, 'apply-patch+yaml', as),
       kubectl: (...args) =>
         run([binaryPath(build, 'kubectl'), `--kubeconfig=${kubeconfig}`, `--cache-dir=${directory}/cache`, ...args]),
       define: async (...definitions) => {
