@@ -22,7 +22,10 @@ export const imageReference = (
 };
 
 /** The parts of a reference by the field of the spec that sets them, to find out which one has changed. */
-export const imageFields = (reference: string | undefined, version: string): { image: string; imageTagSuffix: string } => {
+export const imageFields = (
+  reference: string | undefined,
+  version: string,
+): { image: string; imageTagSuffix: string } => {
   const [tagged = '', digest = ''] = reference?.split('@') ?? [];
   const [repository = '', imageTagSuffix = ''] = tagged.split(`:v${version}`);
   return { image: `${repository}@${digest}`, imageTagSuffix };

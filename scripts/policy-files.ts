@@ -98,13 +98,13 @@ const addPolicy = ({ policies, policyErrors }: Collected, loaded: LoadedObject, 
   policies.set(name, loaded.value as unknown as EtcdPolicy);
 };
 
-/** Skips the operator's kinds that no policy limits. */
+/** An object of a kind that no policy limits is only validated, and left out if it is valid. */
 const addManifest = ({ manifests, unknown }: Collected, loaded: LoadedObject, file: string, check: Validator): void => {
   const kind = asText(loaded.value.kind);
-  const isEvaluated = EVALUATED_KINDS.includes(kind);
-  if (!isEvaluated && check.hasKind(kind)) return;
+  const isKnown = check.hasKind(kind);
+  const errors = located(loaded, isKnown ? check(kind, loaded.value) : [unknownKind(kind)]);
+  if (errors.length === 0 && !EVALUATED_KINDS.includes(kind)) return;
   const { name, namespace } = metadataOf(loaded);
-  const errors = located(loaded, isEvaluated ? check(kind, loaded.value) : [unknownKind(kind)]);
   const manifest: Manifest = {
     kind: kind as Manifest['kind'],
     name: asText(name),
@@ -114,7 +114,7 @@ const addManifest = ({ manifests, unknown }: Collected, loaded: LoadedObject, fi
     errors,
   };
   manifests.push(manifest);
-  if (!isEvaluated) unknown.push(manifest);
+  if (!isKnown) unknown.push(manifest);
 };
 
 const asText = (value: unknown): string =>

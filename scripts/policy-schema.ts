@@ -4,6 +4,7 @@ import { API_VERSION } from '../api/names.ts';
 import { type Mistake, quantityAdvice, versionAdvice } from '../kubectl/files/spec-mistakes.ts';
 import { isList, isRecord } from '../kubectl/util/fields.ts';
 import { definitions, type Kind, parseKinds, type Schema } from './schema.ts';
+import { ruleMistakes } from './schema-rules.ts';
 
 /** Applies the schema's defaults to an object in place, and returns its validation errors. */
 export type Validator = ((kind: string, object: object) => Mistake[]) & {
@@ -11,18 +12,22 @@ export type Validator = ((kind: string, object: object) => Mistake[]) & {
   hasKind(kind: unknown): boolean;
 };
 
-/** Validates against the CRD and XRD schemas. Their CEL rules are skipped, since only the API server can run them. */
+/** Validates a new object against the schema of its CRD or XRD, including the CEL rules. */
 export const createValidator = async (root: string): Promise<Validator> => {
   const texts = [...(await definitions(root))];
+  const parsed = new Map<string, Kind | undefined>();
   /** Parses only this kind's definition, since parsing all of them takes a second. */
-  const definitionOf = (kind: string): Kind | undefined =>
-    parseKinds(new Map(texts.filter(([path]) => path.endsWith(`/${kind.toLowerCase()}.yaml`))))[0];
-  const schemaOf = (kind: string): Schema => definitionOf(kind)?.schema.properties?.spec ?? {};
-  const known = new Set<unknown>();
-  const hasKind = (kind: unknown): boolean => {
-    if (!known.has(kind) && definitionOf(String(kind))?.kind === String(kind)) known.add(kind);
-    return known.has(kind);
+  const definitionOf = (kind: string): Kind | undefined => {
+    if (!parsed.has(kind)) {
+      const files = new Map(texts.filter(([path]) => path.endsWith(`/${kind.toLowerCase()}.yaml`)));
+      parsed.set(
+        kind,
+        parseKinds(files).find((definition) => definition.kind === kind),
+      );
+    }
+    return parsed.get(kind);
   };
+  const hasKind = (kind: unknown): boolean => definitionOf(String(kind)) !== undefined;
   const ajv = new Ajv({
     ...{ strict: false, allErrors: true, useDefaults: true, validateFormats: false, logger: false },
     // Errors then include the value and its schema.
@@ -30,13 +35,19 @@ export const createValidator = async (root: string): Promise<Validator> => {
   });
   const compiled = new Map<string, ValidateFunction>();
   const check = (kind: string, object: object): Mistake[] => {
-    const validate = compiled.get(kind) ?? ajv.compile(objectSchema(schemaOf(kind)));
+    const definition = definitionOf(kind);
+    if (definition === undefined) throw new Error(`${kind} has no definition`);
+    const validate = compiled.get(kind) ?? ajv.compile(objectSchema(definition));
     compiled.set(kind, validate);
     const { spec } = object as { spec?: unknown };
     // Crossplane manages this field and adds it to the schema, so it appears in manifests exported with kubectl.
     if (isRecord(spec)) Reflect.deleteProperty(spec, 'crossplane');
     dropNulls(object, validate.schema as Schema);
-    return validate(object) ? [] : (validate.errors ?? []).map(toMistake);
+    if (!validate(object))
+      return (validate.errors ?? []).filter(({ keyword }) => keyword !== 'propertyNames').map(toMistake);
+    // The API server drops the status of a new object.
+    const { status: _, ...created } = object as { status?: unknown };
+    return ruleMistakes(definition.schema, created);
   };
   return Object.assign(check, { hasKind });
 };
@@ -55,23 +66,62 @@ const dropNulls = (value: unknown, { properties, additionalProperties, items }: 
 
 const NAME = {
   type: 'string',
+  maxLength: 253,
   pattern: '^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$',
   description: 'Use lower-case letters, digits and hyphens.',
 };
 
-const objectSchema = (spec: Schema): object => ({
+const LABEL_TEXT = '[A-Za-z0-9]([-\\w.]{0,61}[A-Za-z0-9])?';
+
+const stringMap = (values: object): object => ({
   type: 'object',
-  required: ['apiVersion', 'metadata', 'spec'],
+  propertyNames: {
+    pattern: `^([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?/)?${LABEL_TEXT}$`,
+    description:
+      'A key has up to 63 letters, digits, dashes, underscores and dots, after an optional domain and slash.',
+  },
+  additionalProperties: { type: 'string', ...values },
+});
+
+/** The other fields of Kubernetes' metadata, which mostly appear in exports. */
+const OTHER_METADATA = [
+  ...['generateName', 'finalizers', 'ownerReferences', 'managedFields', 'uid', 'resourceVersion', 'generation'],
+  ...['creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds', 'selfLink'],
+];
+
+const metadataSchema = (name: Schema | undefined): object => ({
+  type: 'object',
+  required: ['name'],
+  additionalProperties: false,
   properties: {
-    apiVersion: { enum: [API_VERSION] },
-    metadata: {
-      type: 'object',
-      required: ['name'],
-      properties: { name: NAME, namespace: { ...NAME, pattern: `^$|${NAME.pattern}` } },
-    },
-    spec: strict(spec),
+    name: { ...NAME, ...name },
+    namespace: { ...NAME, pattern: `^$|${NAME.pattern}` },
+    labels: stringMap({
+      pattern: `^(${LABEL_TEXT})?$`,
+      description: 'A label has up to 63 letters, digits, dashes, underscores and dots.',
+    }),
+    annotations: stringMap({}),
+    ...Object.fromEntries(OTHER_METADATA.map((field) => [field, {}])),
   },
 });
+
+/** The JSON Schema of a manifest. The release has it for editors and kubeconform, which ignore the CEL rules. */
+export const objectSchema = ({ kind, composite, schema }: Kind): object => {
+  const { spec = {}, metadata } = schema.properties ?? {};
+  const added = composite ? { crossplane: { type: 'object', description: 'Managed by Crossplane.' } } : {};
+  return {
+    type: 'object',
+    required: ['apiVersion', 'metadata', 'spec'],
+    additionalProperties: false,
+    properties: {
+      apiVersion: { enum: [API_VERSION] },
+      kind: { enum: [kind] },
+      metadata: metadataSchema(metadata?.properties?.name),
+      spec: strict({ ...spec, properties: { ...spec.properties, ...added } }),
+      status: {},
+    },
+  };
+};
 
 /** Converts to a JSON Schema that rejects unknown fields, as `kubectl apply` does. */
 const strict = (schema: Schema): object => {
@@ -111,7 +161,7 @@ const describeError = (
 
 const toMistake = (error: ErrorObject): Mistake => {
   const { instancePath, params } = error;
-  const field: string | undefined = params.additionalProperty ?? params.missingProperty;
+  const field: string | undefined = params.additionalProperty ?? params.missingProperty ?? error.propertyName;
   const steps = instancePath
     .split('/')
     .slice(1)

@@ -56,6 +56,12 @@ const FILES = {
   'export.json': `${asJson('first')}${' '.repeat(MAX_FILE_BYTES)}${asJson('last')}`,
   'no-byte-order-mark/a.yaml': Buffer.from(manifest('EtcdCluster', 'demo', '{version: 3.6.16}'), 'utf16le'),
   'empty/all.yaml': '',
+  'rules/a.yaml': [
+    manifest('EtcdCluster', 'demo', '{version: 3.6.16,\n  storage: {size: 8Gi, growUpTo: 1Gi}}'),
+    manifest('EtcdDefrag', 'not-limited', '{clusterRef: {}}'),
+    `${manifest('EtcdCluster', 'indented', '{version: 3.6.16}')}replicas: 5\n`,
+    manifest('EtcdCluster', 'labelled, labels: {a b: c}', '{version: 3.6.16}'),
+  ].join('---\n'),
   'boolean-label/a.yaml': 'apiVersion: v1\nkind: Namespace\nmetadata: {name: shop, labels: {paid: yes}}',
   'no-anchor/a.yaml': manifest('EtcdCluster', 'demo', '*spec'),
   'claims/shop/all.yaml': [
@@ -241,6 +247,19 @@ const check = await createValidator(root);
 test("other tools' files in a directory are ignored, whatever their size, encoding or syntax", async () => {
   const { manifests, unreadable } = await readFiles(join(directory, 'mixed'), check);
   assert.deepEqual([manifests.map(({ name }) => name), unreadable], [['demo'], []]);
+});
+
+test('whatever the API server would reject in a new object is reported with its line', async () => {
+  const { manifests } = await readFiles(join(directory, 'rules'), check);
+  assert.deepEqual(
+    manifests.map(({ errors }) => errors.map((error) => /a\.yaml:(\d+: \S+ \S+)/.exec(error)?.[1])),
+    [
+      ['5: spec.storage.growUpTo must'],
+      ['10: spec.clusterRef.name is'],
+      ['16: replicas is'],
+      ['20: metadata.labels.a b'],
+    ],
+  );
 });
 
 test('an export may be larger than the files that the plugin reads', async () => {

@@ -9,7 +9,8 @@ const [OLD, NEW] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`) as [s
 
 const imageOf = (spec: Partial<EtcdClusterSpec>, house: Partial<EtcdPolicy['spec']> = {}): string | undefined => {
   const { desired } = reconcile({ claim: clusterSpec(spec), policies: [policy('house', house)] });
-  return (desired?.resources?.['member-0']?.resource as EtcdMember | undefined)?.spec.template.spec.containers[0]?.image;
+  return (desired?.resources?.['member-0']?.resource as EtcdMember | undefined)?.spec.template.spec.containers[0]
+    ?.image;
 };
 
 test('the image has the repository, the tag suffix and the digest of its tag', () => {

@@ -286,7 +286,11 @@ export const LIMITS: { readonly [Name in LimitName]: Limit } = {
     allows: 'patterns',
     // With its tag, because an allowed digest under another tag would escape the limit on versions.
     values: cluster((spec) =>
-      bind('digests', `${spec}.?image.?digests.orValue({})`, "digests.map(tag, string(tag) + '@' + string(digests[tag]))"),
+      bind(
+        'digests',
+        `${spec}.?image.?digests.orValue({})`,
+        "digests.map(tag, string(tag) + '@' + string(digests[tag]))",
+      ),
     ),
   },
   flags: { field: 'etcd flag', allows: 'patterns', values: cluster(flags) },

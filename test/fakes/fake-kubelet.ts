@@ -52,7 +52,11 @@ type ContainerExit = FakeExit & { readonly reason?: string };
 export type StartFailure = { readonly exit?: ContainerExit; readonly waiting?: ContainerStateWaiting };
 
 /** `sidecar` keeps the Pod unready although etcd runs. An image check finds `version` instead of that of the tag. */
-export type PodFailure = StartFailure & { readonly unschedulable?: true; readonly sidecar?: true; readonly version?: string };
+export type PodFailure = StartFailure & {
+  readonly unschedulable?: true;
+  readonly sidecar?: true;
+  readonly version?: string;
+};
 
 const versionOf = (image: string): string => /:v(\d+\.\d+\.\d+)/.exec(image)?.[1] ?? '';
 

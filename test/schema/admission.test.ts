@@ -9,8 +9,9 @@ import { after, before, describe, it } from 'node:test';
 import { EXTRA_FLAGS } from '../../api/etcd-flags.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { startTimeout } from '../timeout.ts';
-import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
+import { type ApiResponse, startApiServer } from './apiserver.ts';
 import { type Definition, definitions } from './definitions.ts';
+import { withOfflineCheck } from './offline-check.ts';
 import { external, invalidTlsChanges, invalidTlsSpecs, tlsChanges, tlsReverts, validTlsSpecs } from './tls-specs.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -19,7 +20,7 @@ const clusters = `${API}/etcdclusters`;
 
 type Spec = Record<string, unknown>;
 
-let server: ApiServer;
+let server: ReturnType<typeof withOfflineCheck>;
 let counter = 0;
 
 const cluster = (spec: Spec, name = `c${++counter}`): { metadata: { name: string }; spec: Spec } & Spec => ({
@@ -60,7 +61,7 @@ const assertAccepted = (response: ApiResponse): void =>
   assert.ok(response.code === 200 || response.code === 201, response.body.message);
 
 before(async () => {
-  server = await startApiServer();
+  server = withOfflineCheck(await startApiServer());
   await server.define(...(await definitions(root)));
 });
 
@@ -1131,16 +1132,17 @@ describe('an existing EtcdCluster whose annotations exceed a newly added limit',
     const define = async ({ spec }: Definition): Promise<void> =>
       assertAccepted(await server.request('PATCH', path, { spec }));
     const long = { additionalMetadata: { annotations: { note: 'x'.repeat(100_000) } } };
+    const createLong = () => server.unchecked.request('POST', clusters, cluster(long));
 
     await define(former);
     const created = await eventually('the previous definition takes effect', async () => {
-      const response = await create(long);
+      const response = await createLong();
       assertAccepted(response);
       return response;
     });
     await define(now);
     await eventually('the limit takes effect', async () =>
-      assertRejected(await create(long), 'spec.additionalMetadata.annotations.note', 'Too long'),
+      assertRejected(await createLong(), 'spec.additionalMetadata.annotations.note', 'Too long'),
     );
     const one = `${clusters}/${created.body.metadata.name}`;
     assertAccepted(await server.request('PATCH', one, { spec: { replicas: 5 } }));

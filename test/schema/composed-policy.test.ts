@@ -28,8 +28,18 @@ const pathOf = (kind: string, name: string): string =>
 /** Applies an object as Crossplane does for a composite resource of this kind. */
 const compose = (parent: object, kind: string, spec: object, metadata: object = {}): Promise<ApiResponse> => {
   const ownerReferences = [{ ...parent, name: 'app', uid: 'app', controller: true }];
-  const object = { apiVersion: API_VERSION, kind, metadata: { name: `c${++counter}`, ownerReferences, ...metadata }, spec };
-  return server.apply(pathOf(kind, object.metadata.name), 'apiextensions.crossplane.io/composed/1f', object, CROSSPLANE);
+  const object = {
+    apiVersion: API_VERSION,
+    kind,
+    metadata: { name: `c${++counter}`, ownerReferences, ...metadata },
+    spec,
+  };
+  return server.apply(
+    pathOf(kind, object.metadata.name),
+    'apiextensions.crossplane.io/composed/1f',
+    object,
+    CROSSPLANE,
+  );
 };
 
 const cluster = (spec: object = {}, metadata: object = {}): Promise<ApiResponse> =>
@@ -77,7 +87,10 @@ test("the guards hold for what a platform composes, whatever Crossplane's permis
   const quorum = { replicas: 1, version: '3.6.16', medium: '' };
   assertRejected(await compose(PLATFORM, 'EtcdQuorum', quorum), /only Crossplane writes this spec/);
   assertAllowed(await compose(OURS, 'EtcdQuorum', quorum));
-  assertRejected(await cluster({ takeover: { statefulSet: 'old', service: 'old' } }), /spec\.takeover removes the members/);
+  assertRejected(
+    await cluster({ takeover: { statefulSet: 'old', service: 'old' } }),
+    /spec\.takeover removes the members/,
+  );
   assertRejected(await cluster({ crossplane: { compositionRef: { name: 'other' } } }), /another Composition/);
   assertAllowed(await cluster({}, { name: 'running' }));
   const paused = { name: 'running', annotations: { 'crossplane.io/paused': 'true' } };
@@ -92,7 +105,12 @@ test('Crossplane still reconciles an EtcdCluster that a platform has composed', 
   const path = pathOf('EtcdCluster', 'child');
   const resourceRefs = [{ apiVersion: API_VERSION, kind: 'EtcdQuorum', name: 'child' }];
   const own = (at: string, fields: object) =>
-    server.apply(at, 'apiextensions.crossplane.io/composite', { ...OURS, metadata: { name: 'child' }, ...fields }, CROSSPLANE);
+    server.apply(
+      at,
+      'apiextensions.crossplane.io/composite',
+      { ...OURS, metadata: { name: 'child' }, ...fields },
+      CROSSPLANE,
+    );
   assertAllowed(await own(path, { spec: { crossplane: { resourceRefs } } }));
   assertAllowed(await own(`${path}/status`, { status: { clusterID: 'abc' } }));
   assertAllowed(await cluster({ options: { logLevel: 'warn' } }, { name: 'child' }));

@@ -10,6 +10,7 @@ import { parse } from 'yaml';
 import { definitions as definitionFiles, parseKinds } from '../../scripts/schema.ts';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
+import { withOfflineCheck } from './offline-check.ts';
 
 const root = join(import.meta.dirname, '../..');
 const NAMESPACED = '/apis/etcd-operator.cozystack.io/v1alpha2/namespaces/default';
@@ -18,7 +19,7 @@ let server: ApiServer;
 let counter = 0;
 
 before(async () => {
-  server = await startApiServer();
+  server = withOfflineCheck(await startApiServer());
   await server.define(...(await definitions(root)));
 });
 after(async () => {

@@ -189,7 +189,8 @@ test('the garbage collector keeps the objects of a cluster that is deleted in th
     }
   };
   const isGone = async (path: string): Promise<boolean> => (await server.request('GET', path)).code === 404;
-  const tryDelete = async (as: string) => (await server.request('DELETE', `${PODS}/held?dryRun=All`, undefined, as)).code;
+  const tryDelete = async (as: string) =>
+    (await server.request('DELETE', `${PODS}/held?dryRun=All`, undefined, as)).code;
 
   await createWithPod('held', [LAST_SNAPSHOT_FINALIZER]);
   await createWithPod('plain', []);

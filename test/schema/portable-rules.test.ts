@@ -8,12 +8,13 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
+import { withOfflineCheck } from './offline-check.ts';
 
 const GROUP_VERSION = 'etcd-operator.cozystack.io/v1alpha2';
 let server: ApiServer;
 
 before(async () => {
-  server = await startApiServer();
+  server = withOfflineCheck(await startApiServer());
   await server.define(...(await definitions(join(import.meta.dirname, '../..'))));
 });
 after(() => server[Symbol.asyncDispose]());

@@ -6,13 +6,14 @@ import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { type ApiResponse, type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
+import { withOfflineCheck } from './offline-check.ts';
 
 const API = '/apis/etcd-operator.cozystack.io/v1alpha2/namespaces/default';
 let server: ApiServer;
 let counter = 0;
 
 before(async () => {
-  server = await startApiServer();
+  server = withOfflineCheck(await startApiServer());
   await server.define(...(await definitions(join(import.meta.dirname, '../..'))));
 });
 after(async () => {

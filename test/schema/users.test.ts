@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
+import { withOfflineCheck } from './offline-check.ts';
 
 const apiVersion = 'etcd-operator.cozystack.io/v1alpha2';
 const NAMESPACED = `/apis/${apiVersion}/namespaces/default`;
@@ -11,7 +12,7 @@ let server: ApiServer;
 let counter = 0;
 
 before(async () => {
-  server = await startApiServer();
+  server = withOfflineCheck(await startApiServer());
   await server.define(...(await definitions(join(import.meta.dirname, '../..'))));
 });
 after(() => server[Symbol.asyncDispose]());

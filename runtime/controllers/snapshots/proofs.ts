@@ -1,6 +1,5 @@
 /** Reconciles the restore tests (proofs) of EtcdSnapshots: observes one test, plans a step and executes it. */
 
-import { missingProgram } from '../../core/pods/private-etcd.ts';
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
@@ -11,6 +10,7 @@ import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { logTail } from '../../core/agent-report.ts';
 import { archiveDirectory, isSameArchive } from '../../core/archiver/settings.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
+import { missingProgram } from '../../core/pods/private-etcd.ts';
 import { COMPARE, FETCH, proofJob, proofJobName, RESTORE, SERVE } from '../../core/snapshots/proof-job.ts';
 import {
   blockedProofStatus,

@@ -53,5 +53,7 @@ export const agentTokenOption = (work: string): string =>
  */
 export const missingProgram = (message: string): string | undefined => {
   const program = /(\/usr\/local\/bin\/etcd(?:utl)?)\W[^\n]{0,80}(?:no such file|not found)/i.exec(message)?.[1];
-  return program && `the etcd image lacks ${program}; use an image that has it (docs/guides/configuring-etcd.md#images)`;
+  return (
+    program && `the etcd image lacks ${program}; use an image that has it (docs/guides/configuring-etcd.md#images)`
+  );
 };

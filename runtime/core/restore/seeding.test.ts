@@ -9,7 +9,12 @@ const SPEC_IMAGE = 'registry.example.org/tenant/etcd:v3.6.17';
 const secrets = { credentialsSecretRef: { name: 's3' }, caBundleSecretRef: { name: 'ca' } };
 const bucket: LocationOf<'s3'> = { kind: 's3', endpoint: 'https://s3', bucket: 'b', key: 'k.db' };
 
-const podFrom = (location: LocationOf<'s3'>, medium: Seeding['spec']['storage']['medium'] = '', memory = '1Gi', image = SPEC_IMAGE) => {
+const podFrom = (
+  location: LocationOf<'s3'>,
+  medium: Seeding['spec']['storage']['medium'] = '',
+  memory = '1Gi',
+  image = SPEC_IMAGE,
+) => {
   const { spec } = seedPod({
     namespace: 'shop',
     member: 'orders-0',

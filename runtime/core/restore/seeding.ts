@@ -325,7 +325,8 @@ export const seedPod = (of: Seeding): Pod => {
   const name = incarnationName(member, token);
   const { serviceAccountName, labels } = storeIdentity(of);
   const { image } = spec.template.spec.containers.find((container) => container.name === CONTAINER) ?? {};
-  const trustedImage = serviceAccountName === undefined ? undefined : trustedEtcdImage(of.installation, spec.version, image);
+  const trustedImage =
+    serviceAccountName === undefined ? undefined : trustedEtcdImage(of.installation, spec.version, image);
   const { agent, server } = builders(of, helperResources(spec, 'seed'), trustedImage);
   const seedSteps =
     source.from === 'survivor'

@@ -45,7 +45,10 @@ const harmOfExit = ({ update }: Rollout, exit: Exit, node: string | undefined): 
   const { hasRun, version = update.spec.version } = checkOutcome(exit);
   if (!hasRun) {
     const output = missingProgram(exit.message) ?? (exit.message.trim() || exit.reason).slice(-MAX_OUTPUT_LENGTH);
-    return { reason: 'CrashLooping', message: `the image check exited with code ${exit.code} on node ${node}: ${output}` };
+    return {
+      reason: 'CrashLooping',
+      message: `the image check exited with code ${exit.code} on node ${node}: ${output}`,
+    };
   }
   const message = `${imageOf(update)} runs etcd ${version} on node ${node}, but spec.version is ${update.spec.version}`;
   return version === update.spec.version ? undefined : { reason: 'VersionUnsupported', message };
@@ -72,7 +75,8 @@ const failureOfCheck = ({ observed: { now } }: Listed, rollout: Rollout, pod: Ch
 };
 
 const podsOf = (checks: Checks): readonly CheckPod[] => checks.flatMap(({ pod }) => pod ?? []);
-const unfinished = (rollout: Rollout, checks: Checks): Checks => checks.filter((check) => !isSkipped(check) && !hasPassed(rollout, check));
+const unfinished = (rollout: Rollout, checks: Checks): Checks =>
+  checks.filter((check) => !isSkipped(check) && !hasPassed(rollout, check));
 const deleteChecks = (pods: readonly CheckPod[]): Step => ({ do: 'DeleteHelperPods', pods: pods.map(named) });
 
 const pollDelay = ({ observed }: Listed, checks: Checks): number =>
@@ -116,7 +120,9 @@ const checkAgain = (s: Listed, rollout: Rollout, failure: Failure, checks: Check
   }
   const pending = podsOf(unfinished(rollout, checks));
   if (pending.length === 0)
-    return checks.some((check) => hasPassed(rollout, check)) ? tryAgain(rollout, failure, 'the image check has passed') : deleteChecks(pods);
+    return checks.some((check) => hasPassed(rollout, check))
+      ? tryAgain(rollout, failure, 'the image check has passed')
+      : deleteChecks(pods);
   const hasFailed = pending.some((pod) => failureOfCheck(s, rollout, pod) || now - pod.createdAt >= REPEAT_TIMEOUT_MS);
   const message = `checking ${imageOf(rollout.update)} again`;
   return hasFailed ? deleteChecks(pods) : { ...wait('RollingOut', message, pollDelay(s, checks)), holdsBack: [] };

@@ -161,7 +161,10 @@ export const createBackupHarness = (start: string) => {
     }
     if (proof && outcome.startError !== undefined) {
       const terminated = { exitCode: 128, reason: 'StartError', message: outcome.startError };
-      const pod = { metadata, status: { phase: 'Failed', initContainerStatuses: [{ name: 'restore', state: { terminated } }] } };
+      const pod = {
+        metadata,
+        status: { phase: 'Failed', initContainerStatuses: [{ name: 'restore', state: { terminated } }] },
+      };
       store.put(resources.pods, pod as never);
       judge(job, pod as never);
       return;

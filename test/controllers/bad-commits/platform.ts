@@ -49,8 +49,7 @@ export const failureOf = (pod: Pod): PodFailure | undefined => {
   const image = etcdOf(pod)?.image ?? '';
   if (/\.99$|\.invalid\/|-fisp$/.test(image)) return UNPULLABLE;
   if (image.endsWith(OLDER_DIGEST)) return { version: '3.5.24' };
-  if (image.startsWith(NOT_ETCD))
-    return { exit: { exitCode: 128, reason: 'StartError', terminationMessage: NO_ETCD } };
+  if (image.startsWith(NOT_ETCD)) return { exit: { exitCode: 128, reason: 'StartError', terminationMessage: NO_ETCD } };
   if (fitsNoNode(pod)) return { unschedulable: true };
   if (memoryOfEtcd(pod) < 16 * MEBIBYTE) return OUT_OF_MEMORY;
   if (/9999999999999h|PriorityRequest/.test(pod.metadata?.annotations?.[ANNOTATIONS.config] ?? ''))
