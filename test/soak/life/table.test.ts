@@ -30,6 +30,8 @@ const ROW_OF = {
   podMetadata: 'rollout',
   options: 'rollout',
   extraArgs: 'rollout',
+  imageRepository: 'rollout',
+  imageTagSuffix: 'rollout',
   clientService: STATELESS,
   externalService: STATELESS,
   tls: 'caRotation',
