@@ -1,6 +1,8 @@
 /**
  * Tests against a real API server that a tenant gains nothing through a platform's own Composition. This server
  * authorizes everyone, so Crossplane has every permission on Pods here.
+ *
+ * On a shared server, the guard stays installed, so this file must sort after those that write a status.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
