@@ -16,6 +16,7 @@ import {
   trackFields,
 } from '../util/fields.ts';
 import { convertFlags, type Flag, type FlagFields, readEnvironment } from './flags.ts';
+import { convertImageReference } from './image.ts';
 import { convertQuantity, DROPPED, limitReplicas, type Reject, takeFields, type Warn } from './manifest.ts';
 import { OLDEST_VERSION } from './members.ts';
 import { convertPodMetadata, whyDropped } from './pod-settings.ts';
@@ -75,29 +76,26 @@ const convertImage = (container: Fields, at: string, warn: Warn): Pick<EtcdClust
   }
   const [, repository = '', tag = ''] = /^(.+?)(?::([^:/@]+))?(?:@.*)?$/.exec(image) ?? [];
   const found = /^v?(\d+\.\d+\.\d+)(?![\d.])/.exec(tag)?.[1];
-  const version = found ?? DEFAULT_VERSION;
-  if (image !== `${repository}:v${version}`) {
-    const sure =
-      found === undefined ? `. Its tag is not an etcd version, so set the running version in spec.version` : '';
-    warn(`${at}image`, `was ${image} and is now ${repository}:v${version}${sure}`);
-  }
-  const isTooOld = /^3\.[0-4]\./.test(version);
+  const isTooOld = /^3\.[0-4]\./.test(found ?? '');
   if (isTooOld)
     warn(
       `${at}image`,
-      `specifies etcd ${version}, but the operator requires 3.5 or later, so the new cluster runs ${OLDEST_VERSION}`,
+      `specifies etcd ${found}, but the operator requires 3.5 or later, so the new cluster runs ${OLDEST_VERSION}`,
     );
-  return {
-    version: isTooOld ? OLDEST_VERSION : version,
-    ...(repository === DEFAULT_REPOSITORY ? {} : { image: { repository } }),
-  };
+  const version = isTooOld ? OLDEST_VERSION : (found ?? DEFAULT_VERSION);
+  const same = convertImageReference(image, version, `${at}image`, warn);
+  if (same !== undefined) return { version, ...same };
+  const sure =
+    found === undefined ? `. Its tag is not an etcd version, so set the running version in spec.version` : '';
+  warn(`${at}image`, `was ${image} and is now ${repository}:v${version}${sure}`);
+  return { version, ...(repository === DEFAULT_REPOSITORY ? {} : { image: { repository } }) };
 };
 
 const convertContainer = ({
   fields,
   warn,
   reject,
-}: Subject): Pick<EtcdClusterSpec, 'version' | 'image' | 'resources'> & { readonly flags: readonly Flag[] } => {
+}: Subject): Pick<EtcdClusterSpec, 'version' | 'resources'> & { readonly flags: readonly Flag[] } => {
   const path = 'spec.podTemplate.spec.containers';
   const containers = fields.take(path, isList)?.filter(isRecord) ?? [];
   for (const { name } of containers) {
@@ -306,11 +304,11 @@ export const convertClusterSpec = (subject: Subject): Readonly<Record<string, un
   const restores = Object.keys(source).length > 0;
   if (restores) warn(restore, 'makes the new cluster start from this snapshot, not from the current data');
   const stored = convertStorage(subject, restores || replicas === 0);
-  const { version, image, resources, flags } = convertContainer(subject);
+  const { version, resources, flags, ...image } = convertContainer(subject);
   return {
     replicas,
     version,
-    ...omitUndefined({ image }),
+    ...image,
     storage: stored.storage,
     ...omitUndefined({ resources }),
     ...convertOptions(subject, stored, version, flags),

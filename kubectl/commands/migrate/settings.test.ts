@@ -130,6 +130,21 @@ test("says nothing about the API server's defaults, or about what other parts of
   );
 });
 
+test("keeps an image whose tag has upstream's form, and its digest unless the version changes", async () => {
+  const [repository, digest] = ['registry.example.org:5000/etcd', `sha256:${'a'.repeat(64)}`];
+  const image = `${repository}:v3.5.21-fips@${digest}`;
+  assert.partialDeepStrictEqual((await migrated({ image })).spec, {
+    imageTagSuffix: '-fips',
+    image: { repository, digests: { 'v3.5.21-fips': digest } },
+  });
+  const world = await worldWith((w) => createAll(w, plain(w, { image })));
+  const { git, warnings } = await world.apply({ apply: false, version: '3.5.35' });
+  assert.deepEqual(valueAt(git?.commit[0], 'spec.image'), { repository });
+  assert.match(String(warnings), /digest of etcd 3.5.21, which was dropped/);
+  const other = await migrated({ image: 'registry.k8s.io/etcd:3.5.21-0' });
+  assert.deepEqual([other.spec.image, other.warnings.includes('upstream image instead')], [undefined, true]);
+});
+
 test('keeps volumes after a deletion if the StatefulSet does, and waits as long between members', async () => {
   const retaining = { persistentVolumeClaimRetentionPolicy: null, minReadySeconds: 30 };
   const { spec } = await migrated({}, {}, retaining);

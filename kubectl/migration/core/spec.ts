@@ -1,16 +1,16 @@
 /** Derives the new spec, except for TLS and authentication, from a StatefulSet or an etcd.aenix.io EtcdCluster. */
 
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
-import { DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { compare } from '../../../api/util/quantity.ts';
 import { convertClusterSpec, warnUnconverted } from '../../conversion/aenix.ts';
 import { convertFlags, type FlagFields, flagOfVariable, VALUE_ELSEWHERE } from '../../conversion/flags.ts';
+import { convertImageReference } from '../../conversion/image.ts';
 import { DROPPED, type Warn } from '../../conversion/manifest.ts';
 import { DEFAULT_SIZE } from '../../conversion/members.ts';
 import { isBlank } from '../../conversion/reader.ts';
 import { trackFields, withoutNulls } from '../../util/fields.ts';
-import { type EtcdProcess, imageVersion, mountOf } from './etcd-process.ts';
+import { type EtcdProcess, mountOf } from './etcd-process.ts';
 import type { Planning } from './migration.ts';
 import { find, type Json, type Live } from './objects.ts';
 import { convertPodTemplate } from './pod-template.ts';
@@ -101,14 +101,13 @@ export const statefulSetSpec = (
     );
   if (etcd.flags['disaster-recovery'] === 'yes')
     p.warn("The chart's snapshot CronJob is not converted. Use the --backup-* flags to keep taking snapshots.");
-  // Only an image with upstream's tags can be assumed to be a mirror of upstream.
-  const [repository, rest] = image.split(`:v${imageVersion(etcd.container)}`);
-  if (rest !== '')
-    p.warn(`New members run the upstream image instead of ${image}. For a mirror, set image.repository with --spec.`);
   const notes: { readonly path: string; readonly why: string }[] = [];
   const warn: Warn = (path, why) => void notes.push({ path, why });
+  const imageFields = convertImageReference(image, String(specRest.version), 'image', warn);
+  if (imageFields === undefined)
+    p.warn(`New members run the upstream image instead of ${image}. For a mirror, set image.repository with --spec.`);
   const spec = {
-    ...(rest === '' && repository !== DEFAULT_IMAGE_REPOSITORY && { image: { repository } }),
+    ...imageFields,
     ...workloadSettings(set, warn),
     ...flagFields(etcd, specRest, warn),
     ...convertPodTemplate(p, set, etcd, pods, warn),

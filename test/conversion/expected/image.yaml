@@ -1,4 +1,3 @@
-# EtcdCluster mirrored: spec.podTemplate.spec.containers[etcd].image was registry.example.org:5000/mirror/etcd:v3.5.21-arm64 and is now registry.example.org:5000/mirror/etcd:v3.5.21.
 # EtcdCluster mirrored: spec.podTemplate.spec.containers[etcd].imagePullPolicy has no equivalent and was dropped.
 # EtcdCluster mirrored: spec.options.quota-backend-bytes is 3.7 GiB as before, but a volume of 4Gi holds a database of 1.8 GiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
 # EtcdCluster mirrored: spec.security.tls.peerSecret is not set, so members used self-signed peer certificates (peer-auto-tls). They now replicate in plaintext unless you set spec.tls.peer.
@@ -9,6 +8,7 @@ metadata:
 spec:
   replicas: 3
   version: 3.5.21
+  imageTagSuffix: -arm64
   image:
     repository: registry.example.org:5000/mirror/etcd
   storage:
