@@ -3,6 +3,7 @@ import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdclust
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { GROUP, MAX_CLUSTER_NAME_LENGTH } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { POD_SPEC_TYPES } from '../../api/spec-fields.ts';
 import { convertExtraArgs } from './extra-args.ts';
 import { withManagedTls } from './managed-tls.ts';
 import type { RunFunctionRequest } from './protocol.ts';
@@ -165,11 +166,7 @@ const FIELD_TYPES: { readonly [path: string]: FieldType } = {
   'resources.requests.memory': 'a quantity',
   'resources.limits': 'an object',
   'resources.limits.memory': 'a quantity',
-  affinity: 'an object',
-  topologySpreadConstraints: 'a list of objects',
-  tolerations: 'a list of objects',
-  nodeSelector: 'an object',
-  priorityClassName: 'a string',
+  ...POD_SPEC_TYPES,
   additionalMetadata: 'an object',
   podMetadata: 'an object',
   options: 'an object',
@@ -179,7 +176,6 @@ const FIELD_TYPES: { readonly [path: string]: FieldType } = {
   'externalService.type': 'a string',
   'externalService.names': 'a list of strings',
   'externalService.annotations': 'a map of strings',
-  imagePullSecrets: 'a list of objects',
   tls: 'an object',
   'tls.client': 'an object',
   'tls.client.serverSecretRef': 'an object',

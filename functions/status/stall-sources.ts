@@ -7,6 +7,7 @@ import type { EtcdMember, EtcdMemberSpec } from '../../api/generated/etcdmember.
 import { CONTAINER } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { withServedSettings } from '../../api/served-settings.ts';
+import { POD_SPEC_FIELDS } from '../../api/spec-fields.ts';
 import { equalJson } from '../../api/util/equal-json.ts';
 import { asRecord, type Cluster } from '../composing/cluster.ts';
 import { observedQuorum } from '../composing/cluster-state.ts';
@@ -47,9 +48,8 @@ const OTHER_FIELDS: FieldsByReason = {
 /** A member's settings under the names that they have in the EtcdCluster's spec. */
 const asClusterSpec = ({ version, options, tls, jwt, template: { metadata, spec } }: EtcdMemberSpec): object => {
   const { image, resources } = spec.containers.find(({ name }) => name === CONTAINER) ?? {};
-  const podFields = [...PLACEMENT, 'imagePullSecrets', 'priorityClassName'] as const;
   return {
-    ...Object.fromEntries(podFields.map((field) => [field, spec[field]])),
+    ...Object.fromEntries(POD_SPEC_FIELDS.map((field) => [field, spec[field]])),
     ...{ version, options, tls, auth: { jwt }, ...imageFields(image, version), resources },
     extraArgs: options?.extraArgs,
     ...{ podMetadata: metadata, additionalMetadata: metadata },

@@ -12,33 +12,20 @@ import {
   snapshotSelector,
   voterSelector,
 } from '../../../api/names.ts';
+import { DRILL_FIELDS } from '../../../api/spec-fields.ts';
 import { withoutDefaultIDs } from '../../../api/user-ids.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { isRecord } from '../../util/fields.ts';
 
 export const DRILL_MEMBERS = 3;
 
-/** The settings that depend on the platform. The others refer to the original's name, data or certificates. */
-const INHERITED = [
-  'version',
-  'image',
-  'imageRepository',
-  'imageTagSuffix',
-  'imagePullSecrets',
-  'resources',
-  'nodeSelector',
-  'tolerations',
-  'priorityClassName',
-  'podMetadata',
-  'helperPods',
-  'networkPolicy',
-] as const satisfies readonly (keyof EtcdClusterSpec)[];
-
 export const drillSpec = (original: EtcdClusterSpec, destination: EtcdSnapshotDestination): EtcdClusterSpec => {
   const { storage: { size, storageClassName } = {}, affinity: { nodeAffinity } = {}, tls, auth } = original;
   const hasCertManager = tls?.managed === true || (tls?.client?.certManager ?? tls?.peer?.certManager) !== undefined;
   return {
-    ...(omitUndefined(Object.fromEntries(INHERITED.map((field) => [field, original[field]]))) as { version: string }),
+    ...(omitUndefined(Object.fromEntries(DRILL_FIELDS.map((field) => [field, original[field]]))) as {
+      version: string;
+    }),
     replicas: DRILL_MEMBERS,
     storage: { ...omitUndefined({ size, storageClassName }), retention: 'Delete', retainFor: '0h' },
     ...(nodeAffinity && { affinity: { nodeAffinity } }),

@@ -3,21 +3,13 @@
 import { imageFields } from '../../../api/etcd-image.ts';
 import { configuredOptions } from '../../../api/etcd-options.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
+import { POD_SPEC_FIELDS } from '../../../api/spec-fields.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
 import { etcdContainer, isOutdated, otherContainers, runsRevision } from '../rollout/state/revision.ts';
 import { isHalted, type Rollout } from '../rollout/state/rollout.ts';
 import { type Cause, type StatusInput, summarizeProblems } from './status-input.ts';
-
-const POD_FIELDS = [
-  'affinity',
-  'imagePullSecrets',
-  'nodeSelector',
-  'priorityClassName',
-  'tolerations',
-  'topologySpreadConstraints',
-] as const;
 
 /** A member's settings by the fields of the EtcdCluster from which they come. */
 const byField = (spec: EtcdMemberSpec): Readonly<Record<string, unknown>> => ({
@@ -27,7 +19,7 @@ const byField = (spec: EtcdMemberSpec): Readonly<Record<string, unknown>> => ({
   'spec.resources': etcdContainer(spec)?.resources,
   ...Object.fromEntries(configuredOptions(spec.options).map(({ name, value }) => [`spec.options.${name}`, value])),
   'spec.extraArgs': spec.options?.extraArgs,
-  ...Object.fromEntries(POD_FIELDS.map((name) => [`spec.${name}`, spec.template.spec[name]])),
+  ...Object.fromEntries(POD_SPEC_FIELDS.map((name) => [`spec.${name}`, spec.template.spec[name]])),
   'spec.tls': spec.tls,
   'spec.auth.jwt': spec.jwt,
   'the containers that a policy or Composition adds': otherContainers(spec),
