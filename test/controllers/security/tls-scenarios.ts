@@ -1,5 +1,6 @@
 /** TLS scenarios: Secrets that are late, invalid, deleted or renewed. */
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { ANNOTATIONS, clientServiceHost } from '../../../api/names.ts';
 import { advertisedPeerURL } from '../../../runtime/core/pods/member-config.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
@@ -99,7 +100,10 @@ export const tlsScenarios: readonly Scenario[] = [
     },
     verify: async (harness) => {
       assert.equal(condition(harness, 'CertificatesValid')?.status, 'True');
-      assert.match(harness.quorum?.status?.certificatesExpireAt ?? '', /^2034-/);
+      const expiries = [server, operator, peer].map(({ certificate }) =>
+        Date.parse(new X509Certificate(certificate).validTo),
+      );
+      assert.equal(Date.parse(harness.quorum?.status?.certificatesExpireAt ?? ''), Math.min(...expiries));
       assert.match(harness.quorum?.status?.clientCA ?? '', /BEGIN CERTIFICATE/);
       const list = await harness.membership();
       for (const { peerURLs, clientURLs } of list?.members ?? []) {
