@@ -11,6 +11,7 @@ import { adminKubeconfig, isNodeName, type NodeName, nodeNames, registryAddress 
 import { down, requireCapableMachine, status, up } from './lifecycle.ts';
 import { restrict, unrestrict } from './restricted/profile.ts';
 import { restrictedNamespace } from './restricted/settings.ts';
+import { slowDown, speedUp } from './slow/profile.ts';
 import { kubectlPath } from './tools.ts';
 
 const program = new Command('cluster').description(
@@ -77,7 +78,8 @@ program
     console.log(`${'Kubernetes'.padEnd(32)}${now.kubernetes}`);
     console.log(`${'registry address'.padEnd(32)}${registryAddress}`);
     console.log(`${'add-ons'.padEnd(32)}${now.addons.join(', ') || 'none'}`);
-    console.log(`${'profile'.padEnd(32)}${now.restricted ? 'restricted' : 'default'}`);
+    const profiles = (['restricted', 'slow'] as const).filter((profile) => now[profile]);
+    console.log(`${'profile'.padEnd(32)}${profiles.join(', ') || 'default'}`);
     console.log(`${'kubeconfig'.padEnd(32)}${adminKubeconfig}`);
     console.log(now.ready ? 'ready' : 'not ready; "npm run cluster -- up" repairs it');
     process.exitCode = now.ready ? 0 : 1;
@@ -109,6 +111,19 @@ program
   .command('unrestrict')
   .description('remove the restricted profile and its namespace; "up" and "install" do this too')
   .action(() => unrestrict());
+
+program
+  .command('slow-down')
+  .description('apply the slow profile, with the delays of a cloud')
+  .action(async () => {
+    refuseOtherCluster();
+    await slowDown();
+  });
+
+program
+  .command('speed-up')
+  .description('remove the slow profile; "up" and "install" do this too')
+  .action(() => speedUp());
 
 program
   .command('load <archive...>')

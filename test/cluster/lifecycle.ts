@@ -39,6 +39,8 @@ import { createPki } from './pki.ts';
 import { findDaemon, identify, type ProcessIdentity, stopDaemon, stopProcesses } from './processes.ts';
 import { type ClusterRecord, readRecord, writeRecord } from './record.ts';
 import { isRestricted, restrictedDaemons, unrestrict } from './restricted/profile.ts';
+import { slowDaemon, speedUp } from './slow/profile.ts';
+import { isSlow } from './slow/settings.ts';
 import { type ClusterVersion, pinnedTools, readyMadeTools, selectVersion, type Tools } from './tools.ts';
 
 const lockFile = `${stateDirectory}.lock`;
@@ -49,6 +51,7 @@ const daemonNames = [
   'registry-ipv6',
   'local-volumes',
   ...restrictedDaemons,
+  slowDaemon,
   ...argocdPrograms,
   ...nodeNames,
   ...nodeNames.flatMap((node) => nodePrograms.map((program) => `${node}-${program}`)),
@@ -107,7 +110,7 @@ export function neededBuilds(
 
 /**
  * Starts or repairs the local cluster. If its etcd is still running, the cluster keeps its objects, and all injected
- * faults and the restricted profile are undone. Otherwise it is recreated, because its etcd does not fsync and the data
+ * faults and profiles are undone. Otherwise it is recreated, because its etcd does not fsync and the data
  * may be corrupt after a crash. A cluster that runs another Kubernetes version or IP family than requested is also recreated.
  */
 export async function up(options: UpOptions = {}): Promise<void> {
@@ -190,6 +193,7 @@ async function repair(record: ClusterRecord, parts: Parts): Promise<void> {
   }
   await localFaults.healAll();
   await unrestrict();
+  await speedUp();
   // If a node was off, its Pods must start again.
   await waitForWorkloads(baseWorkloads);
   const missing = parts.addons.filter((addon) => !record.applied.includes(addon));
@@ -268,6 +272,7 @@ export type ClusterStatus = {
   readonly nodes: readonly NodeState[];
   readonly addons: readonly string[];
   readonly restricted: boolean;
+  readonly slow: boolean;
   readonly ready: boolean;
 };
 
@@ -293,5 +298,13 @@ export async function status(): Promise<ClusterStatus | undefined> {
     nodes.every((node) => node.powered && node.plugged && node.programs.length === nodePrograms.length) &&
     (await isApiServerReady());
   const addons = record.applied.filter((name) => name !== 'base');
-  return { kubernetes: record.kubernetes, controlPlane, nodes, addons, restricted: isRestricted(), ready };
+  return {
+    kubernetes: record.kubernetes,
+    controlPlane,
+    nodes,
+    addons,
+    restricted: isRestricted(),
+    slow: isSlow(),
+    ready,
+  };
 }

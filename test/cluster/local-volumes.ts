@@ -7,7 +7,7 @@
 
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { PersistentVolume, PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
+import type { PersistentVolume, PersistentVolumeClaim, PersistentVolumeSpec } from 'kubernetes-types/core/v1.js';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { quantityToNumber } from '../../api/util/quantity.ts';
 import { kubeconfigAccess } from '../../runtime/adapters/kube/kube-access.ts';
@@ -19,6 +19,7 @@ import { isKubeError, type KubeObject, type Resource, resources, type Stored } f
 import { run, succeeds } from '../../scripts/lib/command.ts';
 import { adminKubeconfig, diskInNode, type NodeName, nodeDisks, provisioner } from './layout.ts';
 import { inNode, requireInit } from './node.ts';
+import { ATTACH_SECONDS, slowClass, volumeDriver } from './slow/settings.ts';
 
 const ASKED_OF = 'volume.kubernetes.io/storage-provisioner';
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
@@ -49,6 +50,11 @@ async function mountSized(node: string, path: string, size: string): Promise<voi
 const nodeOf = ({ spec }: PersistentVolume): string =>
   spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0] ?? '';
 
+const sourceFor = (storageClass: string | undefined, path: string): PersistentVolumeSpec =>
+  storageClass === slowClass
+    ? { flexVolume: { driver: volumeDriver, options: { path, seconds: String(ATTACH_SECONDS) } } }
+    : { hostPath: { path, type: 'DirectoryOrCreate' } };
+
 const volumeFor = (
   { metadata: { namespace = '', name, uid }, spec = {} }: Stored<PersistentVolumeClaim>,
   node: string,
@@ -60,7 +66,7 @@ const volumeFor = (
     capacity: { storage: spec.resources?.requests?.storage ?? '' },
     claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid },
     persistentVolumeReclaimPolicy: 'Delete',
-    hostPath: { path: join(diskInNode, 'volumes', directory), type: 'DirectoryOrCreate' },
+    ...sourceFor(spec.storageClassName, join(diskInNode, 'volumes', directory)),
     nodeAffinity: {
       required: {
         nodeSelectorTerms: [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: [node] }] }],
@@ -114,7 +120,7 @@ async function reclaim(volume: Stored<PersistentVolume>): Promise<void> {
   const isReleased = status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Delete';
   if (metadata.annotations?.[MADE_BY] !== provisioner || !isReleased) return;
   const node = nodeOf(volume);
-  const directory = basename(spec.hostPath?.path ?? '');
+  const directory = basename(spec.hostPath?.path ?? spec.flexVolume?.options?.path ?? '');
   if (!directory.startsWith(`${metadata.name}_`)) throw new Error(`${directory} is not the directory of this volume`);
   if ((await stateOf(node)) !== 'ready') throw new Error(`node ${node} is not ready`);
   if (spec.storageClassName === SIZED_CLASS) await succeeds(await onNode(node, 'umount', spec.hostPath?.path ?? ''));

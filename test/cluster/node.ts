@@ -41,6 +41,7 @@ import {
   stopProcesses,
 } from './processes.ts';
 import { clusterBinary } from './record.ts';
+import { isSlow, SERVICE_SYNC_SECONDS } from './slow/settings.ts';
 
 /** The components of a node, by their kernel process names. */
 export type NodeProgram = 'containerd' | 'kubelet' | 'kube-proxy';
@@ -192,6 +193,7 @@ export async function startNodePrograms(node: NodeName): Promise<void> {
         '--conntrack-max-per-core=0',
         '--conntrack-tcp-timeout-established=0',
         '--conntrack-tcp-timeout-close-wait=0',
+        ...(isSlow() ? [`--iptables-min-sync-period=${SERVICE_SYNC_SECONDS}s`] : []),
       ]),
     );
   }
@@ -233,6 +235,13 @@ export async function haltNodePrograms(node: NodeName): Promise<void> {
     (['kubelet', 'containerd'] as const).map((program) => findInPidNamespace(init, program)),
   );
   await stopProcesses(programs.flat(), 0);
+}
+
+/** Restarts these programs with the flags of the current profile. The Pods and kube-proxy's rules stay meanwhile. */
+export async function restartPrograms(node: NodeName, programs: readonly NodeProgram[]): Promise<void> {
+  const init = await requireInit(node);
+  await stopProcesses((await Promise.all(programs.map((program) => findInPidNamespace(init, program)))).flat(), 0);
+  await startNodePrograms(node);
 }
 
 /** Simulates a power loss. All processes of the node are killed at once, and its disk stays. */
