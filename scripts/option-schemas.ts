@@ -82,7 +82,7 @@ const flagRules = (): readonly { readonly rule: string; readonly message: string
     },
     ...REFUSED_FLAGS.map(({ flags, because }) => ({
       rule: `self.all(flag, !flag.matches('${flagPattern(flags)}'))`,
-      message: `spec.extraArgs cannot set ${anyOf(flags)}, because ${because}`,
+      message: `spec.extraArgs cannot set ${anyOf(flags)}, because ${because.includes('; ') ? because : `${because}; remove it`}`,
     })),
     ...[...Map.groupBy(Object.entries(EXTRA_FLAGS), ([, { type }]) => type)].map(([type, entries]) => {
       const flags = entries.map(([flag]) => flag);

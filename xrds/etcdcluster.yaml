@@ -2332,7 +2332,7 @@ spec:
                         !flag.matches('^(experimental-)?(name|initial-cluster.*|discovery.*|max-learners|downgrade-check-time|config-file)$'))
                       message: >-
                         spec.extraArgs cannot set name, initial-cluster*, discovery*, max-learners, downgrade-check-time
-                        or config-file, because the operator configures, adds and downgrades the members
+                        or config-file, because the operator configures, adds and downgrades the members; remove it
                     - rule: self.all(flag, !flag.matches('^(experimental-)?(listen-.*|.*advertise-.*|socket-reuse-.*)$'))
                       message: >-
                         spec.extraArgs cannot set listen-*, *advertise-* or socket-reuse-*, because the Services and
@@ -2356,9 +2356,11 @@ spec:
                         !flag.matches('^(experimental-)?(log-outputs|enable-log-rotation|log-rotation-config-json)$'))
                       message: >-
                         spec.extraArgs cannot set log-outputs, enable-log-rotation or log-rotation-config-json, because
-                        the operator reads the cause of a crash from the container's output
+                        the operator reads the cause of a crash from the container's output; remove it
                     - rule: self.all(flag, !flag.matches('^(experimental-)?(unsafe-no-fsync)$'))
-                      message: spec.extraArgs cannot set unsafe-no-fsync, because a power failure would lose acknowledged writes
+                      message: >-
+                        spec.extraArgs cannot set unsafe-no-fsync, because a power failure would lose acknowledged
+                        writes; remove it
                     - rule: self.all(flag, !flag.matches('^(experimental-)?(force-new-cluster)$'))
                       message: >-
                         spec.extraArgs cannot set force-new-cluster, because each member would form a cluster of its
@@ -2366,19 +2368,19 @@ spec:
                     - rule: self.all(flag, !flag.matches('^(experimental-)?(enable-v2.*|v2-deprecation|proxy.*)$'))
                       message: >-
                         spec.extraArgs cannot set enable-v2*, v2-deprecation or proxy*, because backups and spec.auth do
-                        not cover the v2 API
+                        not cover the v2 API; remove it
                     - rule: self.all(flag, !flag.matches('^(experimental-)?(memory-mlock)$'))
                       message: >-
                         spec.extraArgs cannot set memory-mlock, because members lack the capability IPC_LOCK, so all of
-                        them would fail once the database outgrows the node's limit
+                        them would fail once the database outgrows the node's limit; remove it
                     - rule: self.all(flag, !flag.matches('^(experimental-)?(raft-read-timeout|raft-write-timeout)$'))
                       message: >-
                         spec.extraArgs cannot set raft-read-timeout or raft-write-timeout, because members use a
-                        configuration file, from which etcd does not read these
+                        configuration file, from which etcd does not read these; remove it
                     - rule: self.all(flag, !flag.matches('^(experimental-)?(distributed-tracing-instance-id)$'))
                       message: >-
                         spec.extraArgs cannot set distributed-tracing-instance-id, because it must differ between
-                        members, which all get the same flags
+                        members, which all get the same flags; remove it
                     - rule: >-
                         self.all(flag,
                         !flag.matches('^(experimental-)?(backend-batch-interval|compact-hash-check-time|compaction-sleep-interval|corrupt-check-time|warning-apply-duration|warning-unary-request-duration)$')

@@ -262,7 +262,9 @@ describe('a value', async () => {
       ...['--set', 'crossplane.namespace=upbound-system,crossplane.serviceAccount=xp'],
     );
     const accounts = [...new Set(text.match(/system:serviceaccount:[a-z:-]+/g))].sort();
-    assert.deepEqual(accounts, ['databases:etcd-operator-runtime', 'upbound-system:xp'].map(account));
+    // The garbage collector only appears in the policy that holds it back until the last snapshot is stored.
+    const expected = ['databases:etcd-operator-runtime', 'kube-system:generic-garbage-collector', 'upbound-system:xp'];
+    assert.deepEqual(accounts, expected.map(account));
     assert.deepEqual(text.match(/.*(crossplane|etcd-operator)-system.*/g), null);
     assert.ok(text.includes('runtimeNamespace: databases'));
   });
