@@ -26,6 +26,7 @@ import { observeUnknownMembers } from './members/unknown-members.ts';
 import { observeUnlabelled } from './members/unlabelled.ts';
 import { observedBudget, observedMembers, observedQuorum, observedRestores } from './observe/cluster-objects.ts';
 import { observeCompaction } from './observe/compaction.ts';
+import { observeCpuUse } from './observe/cpu-use.ts';
 import { mustReadEtcdCluster, observeEtcdClusterAndNamespace } from './observe/etcd-cluster.ts';
 import { fetchMemberList, runAlarmProbes, withMetrics } from './observe/etcd-status.ts';
 import { observedImageChecks } from './observe/image-checks.ts';
@@ -106,7 +107,9 @@ export const observe = async (ctx: ControllerContext, cluster: ClusterName, sign
   );
   const hashVerdict = ctx.hashCheck?.poll(ctx, observed);
   await ctx.hashCheck?.scanRestarted(ctx, observed, signal);
-  return { ...observed, ...omitUndefined({ hashVerdict, latencies: await observeLatencies(ctx, observed, signal) }) };
+  const latencies = await observeLatencies(ctx, observed, signal);
+  const cpuUse = await observeCpuUse(ctx, observed, signal);
+  return { ...observed, ...omitUndefined({ hashVerdict, latencies, cpuUse }) };
 };
 
 const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, signal: AbortSignal): Promise<Observed> => {

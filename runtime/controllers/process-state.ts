@@ -1,4 +1,6 @@
 /** What the controller remembers between reconciles. It must work correctly after losing all of it in a restart. */
+
+import type { CpuUse } from '../core/cluster/cpu-use.ts';
 import type { Latencies } from '../core/cluster/latency.ts';
 import type { CompactionStats, Observed, WrittenEntries } from '../core/cluster/observed.ts';
 import { createStatusThrottle } from '../core/report/status-throttle.ts';
@@ -20,6 +22,8 @@ export type ProcessState = {
     string,
     { readonly latencies: Latencies; readonly index: bigint; readonly notBefore: number }
   >;
+  /** The CPU time of each cluster's members, by `clusterKey`, while a lower limit is compared with it. */
+  readonly cpuUse: Map<string, CpuUse>;
   /**
    * The members that did not respond in the last reconcile, by container ID, with the number of Raft entries committed
    * to unblock them.
@@ -57,6 +61,7 @@ export const createProcessState = (): ProcessState => ({
   lastSeen: new Map(),
   compactions: new Map(),
   latencies: new Map(),
+  cpuUse: new Map(),
   unresponsive: new Map(),
   authStatusCache: new Map(),
   fullNames: new Set(),
@@ -69,8 +74,8 @@ export const createProcessState = (): ProcessState => ({
 });
 
 export const forgetCluster = (state: ProcessState, key: string): void => {
-  const { lastSeen, compactions, latencies, authStatusCache, fullNames, imageCheckedAt } = state;
-  for (const byCluster of [lastSeen, compactions, latencies, authStatusCache, fullNames, imageCheckedAt])
+  const { lastSeen, compactions, latencies, cpuUse, authStatusCache, fullNames, imageCheckedAt } = state;
+  for (const byCluster of [lastSeen, compactions, latencies, cpuUse, authStatusCache, fullNames, imageCheckedAt])
     byCluster.delete(key);
 };
 

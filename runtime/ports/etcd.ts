@@ -357,6 +357,8 @@ export type EtcdMetrics = {
    * so it is only comparable within one cluster ID.
    */
   readonly authRevision: bigint | undefined;
+  /** The CPU time that etcd has used since it started. */
+  readonly cpuSeconds?: number;
   /** Absent if the member reports none. */
   readonly latencies?: EtcdLatencies;
 };

@@ -162,7 +162,7 @@ describe('a bad commit', { concurrency: true, skip }, () => {
         await ns.kube.delete({ resource: allKinds.namespaces, name: ns.namespace });
       });
       for (const [i, bad] of BAD_COMMITS.filter(({ found }) => found !== undefined).entries()) {
-        const isLostEarly = canLosePod(shape) && !(bad.hangs && shape.isInMemory) && (i + nth) % 2 === 0;
+        const isLostEarly = canLosePod(shape) && (i + nth) % 2 === 0;
         test(bad.name, async (t) => {
           const surviving = survive(ns, t, shape, shape.isInMemory ? forMemory(bad) : bad, isLostEarly);
           await withDiagnostics(ns, surviving);

@@ -87,10 +87,8 @@ export const PODS: Section<
         found: 'start',
       },
     ),
-    row('2m of CPU instead of 2', { requests: { ...requests, cpu: '2m' }, limits: { cpu: '2m' } }, rolledBack, {
+    row('2m of CPU instead of 2', { requests: { ...requests, cpu: '2m' }, limits: { cpu: '2m' } }, heldBack, {
       found: 'start',
-      hangs: true,
-      isFoundLate: true,
     }),
   ],
   nodeSelector: row('a node selector that matches nothing', { pool: 'ectd' }, rolledBack, unschedulable),

@@ -40,11 +40,6 @@ export type Details = {
   readonly wayBack?: { readonly names: string; readonly patch: Patch };
   /** The commit harms no Pod that is already running, so a second Pod is lost once all have it. */
   readonly actsOnNewPods?: true;
-  /**
-   * The member stops responding after it has got its vote. In memory, the Pod is then lost only after the rollback,
-   * because two members that are down at once cost the quorum for good.
-   */
-  readonly hangs?: true;
   /** A real kubelet shows it only as a start that takes too long, for which a Pod gets up to ten minutes. */
   readonly isFoundLate?: true;
   /** Entries that the revert has to leave in the row's Secret. */

@@ -24,3 +24,10 @@ it('ignores figures that no etcd reports, and limits the number of peers', () =>
   const peers = Array.from({ length: 1_000 }, (_, n) => peer(String(n))).join('');
   assert.equal(readEtcdMetrics(fsync('1') + peers).latencies?.peers.size, 64);
 });
+
+it('reads the CPU time, if it is one', () => {
+  const read = (value: string) =>
+    readEtcdMetrics(`# HELP\nprocess_cpu_seconds_total ${value}\nprocess_max_fds 9\n`).cpuSeconds;
+  assert.deepEqual(['1.25e+02', 'NaN', '-1', '1e300'].map(read), [125, undefined, undefined, undefined]);
+  assert.equal(readEtcdMetrics('1'.repeat(30)).cpuSeconds, undefined);
+});

@@ -136,6 +136,14 @@ const readLatencies = (samples: ReadonlyMap<Name, string>): Pick<EtcdMetrics, 'l
   return { latencies: { fsync, commit: readTotals(samples, HISTOGRAMS.commit), peers: new Map(peers) } };
 };
 
+const CPU_SECONDS = '\nprocess_cpu_seconds_total ';
+
+const readCpuSeconds = (text: string): Pick<EtcdMetrics, 'cpuSeconds'> => {
+  const at = text.indexOf(CPU_SECONDS);
+  const cpuSeconds = Number.parseFloat(text.slice(at + CPU_SECONDS.length, at + MAX_LINE_LENGTH));
+  return at >= 0 && cpuSeconds >= 0 && cpuSeconds <= Number.MAX_SAFE_INTEGER ? { cpuSeconds } : {};
+};
+
 /** Throws a RangeError if the text has implausibly many metrics. */
 export const readEtcdMetrics = (text: string): EtcdMetrics => {
   const samples = parseSamples(text);
@@ -154,6 +162,7 @@ export const readEtcdMetrics = (text: string): EtcdMetrics => {
     compactRevision: compacted === '-1' ? 0n : parseInteger(compacted),
     ...readCompaction(samples),
     ...readLatencies(samples),
+    ...readCpuSeconds(text),
     keys: parseInteger(samples.get('etcd_debugging_mvcc_keys_total')),
     quotaBackendBytes: parseInteger(samples.get('etcd_server_quota_backend_bytes')),
     // etcd reports 0 until it has opened its database. Auth revisions start at 1.

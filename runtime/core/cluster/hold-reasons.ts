@@ -73,6 +73,7 @@ export type HoldReason =
       | 'RestartDeferred'
       | 'Unschedulable'
       | 'RolloutHeld'
+      | 'RolloutFailed'
       | 'UpgradeRefused'
       | 'Downgrading'
       | 'VersionUnsupported'

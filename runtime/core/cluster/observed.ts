@@ -17,6 +17,7 @@ import type { PeerGreeting } from '../../ports/peers.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
 import type { StoreLocation } from '../store/location.ts';
 import type { OwnArchive } from '../store/sources.ts';
+import type { CpuUse } from './cpu-use.ts';
 import type { Fact, Instant } from './fact.ts';
 import type { SecretReason, SeedReason } from './hold-reasons.ts';
 import type { Latencies } from './latency.ts';
@@ -640,6 +641,8 @@ export type Observed = {
   readonly history?: CompactionStats | undefined;
   /** Absent if slow members are ignored. */
   readonly latencies?: Latencies | undefined;
+  /** Only measured before the first member gets a lower CPU limit. */
+  readonly cpuUse?: CpuUse | undefined;
   /** The last periodic comparison in which this process found agreement or confirmed a difference. */
   readonly hashVerdict?: HashVerdict | undefined;
   readonly timeouts?: Timeouts | undefined;

@@ -54,6 +54,12 @@ const toVersion = (version: string, setup: Setup = {}): Setup => ({
   spec: { version },
   ...setup,
 });
+const cpuLimit = (cpu: string) => ({ etcd: { resources: { limits: { cpu } } } });
+const usingCpu = (windows: number[], more: Setup = {}): Setup => ({
+  update: cpuLimit('1500m'),
+  observed: { cpuUse: { at: 0, seconds: new Map(), windows } },
+  ...more,
+});
 const LARGE = all({ etcd: { dbSize: 900_000_000n }, volume: { requested: '8Gi' } });
 const smallerVolumes = { volumeClaimTemplate: { metadata: {}, spec: { resources: { requests: { storage: '1Gi' } } } } };
 const shrinking = (setup: Setup): Setup => ({ spec: { replaceVolumes: true }, ...setup });
@@ -100,6 +106,15 @@ table('the rollout', (s) => summarize(rollOut.evaluate(s)), {
   ],
   'adds a stand-in for a member in memory': [{ update: MEMORY, trial: PASSED }, /^RecordSurge/],
   'refuses a quota that the data does not fit': [{ ...LARGE, update: quota(1e9) }, /^AskHuman OptionsRefused/],
+  'refuses a CPU limit below the use': [usingCpu([3, 2, 2]), /^AskHuman RolloutFailed .*limit of 1500m/],
+  'measures again before it refuses a CPU limit': [usingCpu([3, 2]), /^Wait RollingOut/],
+  'accepts a CPU limit that only a burst exceeds': [usingCpu([3, 1.5, 2], { trial: {} }), /^RecordTrial/],
+  'accepts a higher CPU limit whatever the use': [usingCpu([3, 2, 2], { current: cpuLimit('1') }), /^RecordTrial/],
+  'leaves a CPU limit to the canary that has been chosen': [
+    usingCpu([3, 2, 2], { trial: { members: [{ name: 'demo-2', was: 'Serving' }] } }),
+    RESTARTS,
+  ],
+  'leaves a CPU limit that a member has tried to the soak': [usingCpu([3, 2, 2], { trial: PASSED }), /^RecordTrial/],
   'does not blame the quota for a missing Secret': [{ observed: MISSING_KEY }, undefined],
   'leaves a quota that comes with smaller volumes to their rule': [
     shrinking({ ...LARGE, update: { ...quota(1e9), ...smallerVolumes } }),

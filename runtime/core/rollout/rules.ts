@@ -3,6 +3,7 @@
 import { quotaOf } from '../../../api/default-quota.ts';
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
+import { CPU_WINDOW_MS } from '../cluster/cpu-use.ts';
 import type { Instant } from '../cluster/fact.ts';
 import { CHANGES, wait } from '../cluster/hold.ts';
 import { chooseLeader, waitForFollowers } from '../cluster/maintenance.ts';
@@ -26,6 +27,7 @@ import {
   nextToRoll,
   rolloutRefusal,
 } from './restarts.ts';
+import { exceededCpuLimit } from './state/cpu-limit.ts';
 import { findWatched } from './state/experiment.ts';
 import { isOutdated } from './state/revision.ts';
 import { exceedsQuota, soaksUntil } from './state/rollout.ts';
@@ -130,6 +132,15 @@ const refuseQuota = (s: Listed): Step | undefined => {
   return { do: 'AskHuman', reason: 'OptionsRefused', message };
 };
 
+const refuseCpuLimit = ({ observed }: Listed): Step | undefined => {
+  const exceeded = exceededCpuLimit(observed);
+  if (exceeded === undefined) return undefined;
+  const limit = `the new CPU limit of ${Math.round(exceeded.limit * 1_000)}m`;
+  if (!exceeded.isConfirmed) return wait('RollingOut', `measuring whether the members fit ${limit}`, CPU_WINDOW_MS);
+  const message = `the members keep their previous settings, because one of them uses more than ${limit}, at which its requests would queue: raise spec.resources.limits.cpu`;
+  return { do: 'AskHuman', reason: 'RolloutFailed', message, recheckMs: CPU_WINDOW_MS };
+};
+
 /**
  * Restarts a member only while all are serving, so the rollout stops if the first updated member does not come back.
  * While the update revision is rejected, members still restart with the current one, for example to trust a new CA.
@@ -138,7 +149,9 @@ export const rollOut: Rule<Listed> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
     const rejection = s.observed.rejected?.update;
-    return updateNextMember(s) ?? (rejection && { do: 'AskHuman', ...rejection }) ?? refuseQuota(s);
+    return (
+      updateNextMember(s) ?? (rejection && { do: 'AskHuman', ...rejection }) ?? refuseQuota(s) ?? refuseCpuLimit(s)
+    );
   },
 };
 

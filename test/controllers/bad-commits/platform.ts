@@ -10,6 +10,7 @@ import { INJECT, NOT_ETCD, OLDER_DIGEST } from '../../bad-commits/members.ts';
 import type { PolicyPatch } from '../../bad-commits/row.ts';
 import { StatusError } from '../../fakes/fake-kube-store.ts';
 import type { PodFailure } from '../../fakes/fake-kubelet.ts';
+import { reportCpuUse } from '../cpu-use.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
 
 export const CRDS: Resource = {
@@ -57,11 +58,11 @@ export const failureOf = (pod: Pod): PodFailure | undefined => {
   return pod.spec?.containers.some(({ name }) => name === 'agent') ? { sidecar: true } : undefined;
 };
 
-const isStarved = (pod: Pod): boolean => limitOf(pod, 'cpu') < 0.01;
+const IDLE_CORES = 0.01;
 
 /** Whether a mistake keeps this Pod from serving, now or soon. The fake kubelet evicts it for its ephemeral storage. */
 export const isHarmed = (pod: Pod): boolean =>
-  failureOf(pod) !== undefined || isStarved(pod) || limitOf(pod, 'ephemeral-storage') < MEBIBYTE;
+  failureOf(pod) !== undefined || limitOf(pod, 'cpu') < IDLE_CORES || limitOf(pod, 'ephemeral-storage') < MEBIBYTE;
 
 const invalidPod = ({ metadata, spec }: Pod): string | undefined => {
   if (Object.keys(metadata?.annotations ?? {}).some((key) => key.endsWith('apparmor.security.beta.kubernetes.io/app')))
@@ -138,7 +139,7 @@ export const STORAGE_CLASSES = ['standard', 'fast'];
 
 /** Sets the fakes up, and returns the work that has to be done as time passes. */
 export const startPlatform = (harness: Harness): (() => void) => {
-  const { store, kubelet, etcd } = harness;
+  const { store, kubelet } = harness;
   store.put(CRDS, POLICY_CRD);
   store.put(resources.etcdpolicies, { metadata: { name: 'default' }, spec: { mode: 'Enforce' } });
   for (const name of Object.keys(SECRETS) as SecretName[]) putSecret(harness, name);
@@ -193,18 +194,9 @@ export const startPlatform = (harness: Harness): (() => void) => {
     if (['EtcdCertificateSet', 'EtcdSnapshotSchedule', 'EtcdDefragPolicy'].includes(kind)) callFunctions();
   });
 
-  const starved = new Set<string>();
+  reportCpuUse(harness, IDLE_CORES);
   return () => {
     if (clock.elapsed() - calledAt >= Math.max(60_000, crossplane.ttlMs())) callFunctions();
-    for (const pod of harness.pods.filter(({ status }) => status?.podIP !== undefined)) {
-      const url = kubelet.clientURL(pod.metadata.name);
-      if (etcd.process(url)?.running !== true || isStarved(pod) === starved.has(url)) continue;
-      if (starved.delete(url)) etcd.resume(url);
-      else {
-        starved.add(url);
-        etcd.hang(url);
-      }
-    }
     const write = (resource: Resource, name: string, status: object) =>
       store.write(
         { resource, namespace: NAMESPACE, name },

@@ -97,7 +97,6 @@ export const runRow = async (cluster: Cluster, bad: BadCommit, shape: Shape): Pr
   const refusal = commit(cluster, bad);
   assert.equal(refusal !== '', ends.is === 'refused', refusal || 'the API server accepts the commit');
   await cluster.run(10_000);
-  if (bad.hangs && shape.isInMemory) await reachOutcome(cluster, bad);
   const lost = canLosePod(shape) ? losePod(cluster) : undefined;
   if (bad.actsOnNewPods) {
     await cluster.until(

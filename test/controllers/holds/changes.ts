@@ -6,6 +6,7 @@ import type { HoldReason } from '../../../runtime/core/cluster/hold-reasons.ts';
 import { PHASES } from '../../../runtime/core/plan.ts';
 import { KubeError, resources } from '../../../runtime/ports/kube.ts';
 import { StatusError } from '../../fakes/fake-kube-store.ts';
+import { reportCpuUse } from '../cpu-use.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
 import { requestDefrag } from '../storage/defrag-scenarios.ts';
 import { blockedBy, type Case, ONE, SERVING, type Situation, THREE, TWO, WITHOUT_DATA } from './case.ts';
@@ -128,6 +129,15 @@ export const CHANGE_CASES = {
       outcome: blockedBy('UnknownSettings'),
     },
   ],
+  RolloutFailed: {
+    when: 'the member uses more than the new CPU limit',
+    running: ONE,
+    cause: (harness) => {
+      reportCpuUse(harness, 0.5);
+      harness.edit({ resources: { limits: { cpu: '200m' } } });
+    },
+    outcome: SERVING,
+  },
   OptionsRefused: edited('a member is added with an invalid option', {
     ...TWO,
     options: { autoCompactionMode: 'revision', autoCompactionRetention: '1h' },

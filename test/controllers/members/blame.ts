@@ -10,6 +10,7 @@ import type { PodFailure } from '../../fakes/fake-kubelet.ts';
 import { INSTANT_PLATFORM, type Platform } from '../../fakes/fake-platform.ts';
 import type { Cases } from '../../in-worker.ts';
 import { assertCanary, withCluster } from '../canary.ts';
+import { reportCpuUse } from '../cpu-use.ts';
 import type { Harness } from '../harness.ts';
 import { fullTls, putCertificates, reissueCertificates } from '../security/tls-secrets.ts';
 
@@ -254,6 +255,20 @@ const harm = {
     makeUnready(harness, hasLimit);
     harness.edit({ resources: { requests: { cpu: '2m' }, limits: { cpu: '2m' } } });
     await untilRolledBack(harness, hasLimit, /spec.resources .* NotReady/);
+  }),
+
+  'stops no member for a CPU limit below their use, until they use less': withCluster({}, async (harness) => {
+    const use = reportCpuUse(harness, 0.5);
+    const before = uids(harness);
+    harness.edit({ resources: { limits: { cpu: '200m' } } });
+    await harness.advance(120_000);
+    assert.deepEqual([uids(harness), stalled(harness)?.reason], [before, 'RolloutFailed']);
+    assert.match(stalled(harness)?.message ?? '', /limit of 200m.*spec.resources.limits.cpu/);
+    harness.remove(resources.pods, follower(harness));
+    await harness.advance(10_000);
+    assert.deepEqual([harness.pods.filter(isServing).length, harness.pods.some(hasLimit)], [3, false]);
+    use(0.1);
+    await untilApplied(harness, hasLimit);
   }),
 
   'rolls back a CPU limit that makes the member slow': withCluster({}, async (harness) => {

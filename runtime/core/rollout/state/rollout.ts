@@ -11,6 +11,7 @@ import { omitUndefined } from '../../../../api/util/omit-undefined.ts';
 
 import type { Instant } from '../../cluster/fact.ts';
 import type { Observed, ObservedMember } from '../../cluster/observed.ts';
+import { exceededCpuLimit } from './cpu-limit.ts';
 import { type Experiment, pendingSoakEnd, type Revisions, type Trial } from './experiment.ts';
 import { lacksNewInput } from './inputs.ts';
 import type { RevisionSlot } from './revision.ts';
@@ -22,7 +23,7 @@ export type Canary = Trial['members'][number];
 export type Failure = NonNullable<Trial['failure']>;
 
 type RolloutState =
-  /** The update revision is known not to work: a Secret is unusable, its Pod is rejected, or the data exceeds its quota. */
+  /** The update revision is known not to work: a Secret is unusable, its Pod is rejected, or it gives etcd too little. */
   | { readonly state: 'Blocked' }
   /** No canary has been chosen. */
   | { readonly state: 'Pending' }
@@ -83,8 +84,8 @@ const findState = (
   // Once the members switch to TLS, one without it can no longer reach them.
   if (isServed && !usesTlsAlike(current.spec, update.spec))
     return { state: 'Irreversible', ...omitUndefined({ until }) };
-  if (observed.rejected?.update !== undefined || lacksNewInput(observed) || exceedsQuota(experiment, slots))
-    return { state: 'Blocked' };
+  const isTooSmall = exceedsQuota(experiment, slots) || exceededCpuLimit(observed) !== undefined;
+  if (observed.rejected?.update !== undefined || lacksNewInput(observed) || isTooSmall) return { state: 'Blocked' };
   if (until !== undefined) return { state: 'Soaking', until };
   if (isServed) return { state: 'Promoted' };
   return { state: trial.members.length + updated.length > 0 ? 'Canary' : 'Pending' };
