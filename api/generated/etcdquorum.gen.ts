@@ -2732,6 +2732,10 @@ export interface EtcdQuorumConditionDetail {
    */
   node?: string;
   /**
+   * The message without its progress count. The EtcdCluster shows this one, because each change of its conditions uses up some of the budget of Crossplane's circuit breaker.
+   */
+  steadyMessage?: string;
+  /**
    * Set with TakeoverConsent. The ID that confirms the takeover.
    */
   clusterID?: string;
@@ -2948,6 +2952,12 @@ export interface EtcdQuorumStatus {
    * As trial, for a change of the Pods' labels and annotations.
    */
   metadataTrial?: object;
+  /**
+   * Set during a rollout. The generation of each EtcdMember that the conditions are based on. An EtcdMember's own observedGeneration follows with its next status update, and at the latest when the rollout ends or halts.
+   */
+  memberGenerations?: {
+    [k: string]: number;
+  };
   /**
    * The parts of spec.tls that have not taken effect, because no member uses them or is about to. Mutual is the requirement of a client certificate.
    */

@@ -258,7 +258,9 @@ const conditions = (request: RunFunctionRequest, cluster: Cluster): Condition[] 
         message: 'The operator has not observed the change yet.',
       };
     }
-    const { status, reason, message } = condition;
+    const details = quorum.status?.conditionDetails?.find((entry) => entry.type === type);
+    const { status, reason } = condition;
+    const message = details?.steadyMessage ?? condition.message;
     return { type, status, reason, ...(message === '' ? {} : { message }) };
   });
 };
@@ -347,7 +349,6 @@ const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus
     ...(status.caChange === undefined ? {} : { caChange: status.caChange.phase }),
     ...omitUndefined({
       certificatesExpireAt: status.certificatesExpireAt,
-
       smallestVolumeSize: isOwn ? status.smallestVolumeSize : undefined,
       growth: isOwn ? status.growth : undefined,
       authEnabled: status.authEnabled,

@@ -1207,6 +1207,12 @@ spec:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                   description: As trial, for a change of the Pods' labels and annotations.
+                memberGenerations:
+                  type: object
+                  description: >-
+                    Set during a rollout. The generation of each EtcdMember that the conditions are based on. An EtcdMember's
+                    own observedGeneration follows with its next status update, and at the latest when the rollout ends or halts.
+                  additionalProperties: {type: integer, format: int64}
                 pendingTLS:
                   type: array
                   maxItems: 3
@@ -1371,6 +1377,7 @@ spec:
                         items: {type: string}
                       summarizesMembers: {type: boolean, description: True if the condition only repeats the Ready conditions of these members.}
                       node: {type: string, description: The unavailable node that the condition is about.}
+                      steadyMessage: {type: string, description: 'The message without its progress count. The EtcdCluster shows this one, because each change of its conditions uses up some of the budget of Crossplane''s circuit breaker.'}
                       clusterID: {type: string, description: Set with TakeoverConsent. The ID that confirms the takeover.}
                       unknownMemberID: {type: string, description: 'ID of an etcd member that has no EtcdMember and may be removed with etcdctl. Absent if it may belong to a cluster that is being taken over.'}
                       unselectedBy:

@@ -5,7 +5,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { watchBreaker } from '../e2e/api-usage.ts';
-import { edit, etcdCluster, inMemory, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
+import { edit, etcdCluster, getQuorum, inMemory, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
+import { eventually, notYet } from '../e2e/eventually.ts';
 import type { TestNamespace } from '../e2e/namespace.ts';
 import { inPlace, median } from './cluster.ts';
 import type { Measurement } from './function.ts';
@@ -59,10 +60,29 @@ const measureResizes = async (ns: TestNamespace): Promise<Measurement[]> => {
   ];
 };
 
+/** Reverts the change once it has reached all members, or as soon as the first one serves with it. */
+const measureRevert = (when: 'rollout' | 'canary'): Promise<Measurement[]> =>
+  inPlace(async (ns) => {
+    await pause((await measureTokens(ns, () => ns.apply(etcdCluster('bench', { replicas: 5 })))) * 1_000);
+    await using breaker = await watchBreaker(ns);
+    await edit(ns, 'bench', { options: { snapshotCount: 20_000 } });
+    const isSoaking = async () => (await getQuorum(ns, 'bench')).status?.trial?.soak ?? notYet('no member serves');
+    await (when === 'rollout' ? ready(ns, 'bench', timeout) : eventually('the canary serves', isSoaking, timeout));
+    await measureTokens(ns, () => edit(ns, 'bench', { options: null }));
+    const what = `option change, 5 members, reverted after the ${when}`;
+    return [
+      tokens(what, breaker.tokens()),
+      { ...tokens(`${what}: minimum remaining`, breaker.least()), atLeast: 1 },
+      { what: `${what}: breakers opened`, value: Number(breaker.opened()), unit: '', budget: 0 },
+    ];
+  });
+
 export const benchBreaker = async (): Promise<Measurement[]> => [
   ...(await inPlace(measureResizes)),
   { ...tokens('new cluster of 9', await measureCreation({ replicas: 9, storage: inMemory })), budget: 80 },
   tokens('label change, 3 members', await change({}, { additionalMetadata: { labels: { team: 'a' } } })),
   tokens('option change, 3 members', await change({}, { options: { snapshotCount: 20_000 } })),
   tokens('upgrade, 3 members', await change({ version: OLDER_VERSION }, { version: VERSION })),
+  ...(await measureRevert('rollout')),
+  ...(await measureRevert('canary')),
 ];

@@ -29,6 +29,7 @@ import { REMOVED, SYNCED } from '../members/end-operation.ts';
 import { containerProblem, isWaitingForDns, withoutReplacement } from '../pods/container-problems.ts';
 import { isPodless, isSpare, isVerifiedStart, refusalOf, refusalRemedy } from '../pods/member-predicates.ts';
 import { nodeLoss, seedNodeLoss } from '../repair/lost-nodes.ts';
+import { isUnderWay } from '../rollout/state/rollout.ts';
 import { bootstrapSourceURI } from '../store/sources.ts';
 import { isAdopted, isPaused } from '../takeover/state/old-members.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
@@ -316,6 +317,11 @@ export const memberReport = (s: ClusterState, slot: Slot): MemberReport => {
   return startingReport(s, slot, s.clusterID !== undefined && hasJoined && learner?.name !== '');
 };
 
+const withoutGeneration = ({ observedGeneration: _, conditions = [], ...status }: EtcdMemberStatus): object => ({
+  ...status,
+  conditions: conditions.map(({ observedGeneration: __, ...condition }) => condition),
+});
+
 /** The status to write, or undefined if no write is needed. */
 export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | undefined => {
   const { member, pod, incarnation } = slot;
@@ -378,5 +384,10 @@ export const memberStatus = (s: ClusterState, slot: Slot): EtcdMemberStatus | un
     }),
   } satisfies Record<keyof EtcdMemberStatus, unknown>);
   // Absent details equal empty ones, so that an operator upgrade does not rewrite the status of healthy members.
-  return equalJson({ readyDetails: {}, ...next }, { readyDetails: {}, ...before }) ? undefined : next;
+  const comparable = (status: EtcdMemberStatus) => ({
+    readyDetails: {},
+    // One write of the EtcdQuorum's `memberGenerations` saves a write for each member here.
+    ...(isUnderWay(s.rollout) ? withoutGeneration(status) : status),
+  });
+  return equalJson(comparable(next), comparable(before)) ? undefined : next;
 };

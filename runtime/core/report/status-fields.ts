@@ -57,6 +57,7 @@ const FIELDS = {
   conditionDetails: DETAIL,
   leader: DETAIL,
   learners: DETAIL,
+  memberGenerations: DETAIL,
   members: DETAIL,
   metadataTrial: DETAIL,
   servedSettings: DETAIL,

@@ -189,9 +189,11 @@ const rolloutProgress = (s: ClusterState): Cause => {
   const size = quorum?.spec.medium === 'Memory' ? quorum.spec.replicas : occupied.length;
   const what = isUpgrade ? `etcd ${version}` : 'the current spec';
   const isLastWait = occupied.every(isDone) && soaksUntil(s.rollout) !== undefined;
+  const suffix = isLastWait ? ', which has to stay healthy for a while' : describeFallback(s);
   return {
     reason: 'RollingOut',
-    message: `${Math.min(size, occupied.filter(isDone).length)} of ${size} members run ${what}${isLastWait ? ', which has to stay healthy for a while' : describeFallback(s)}`,
+    message: `${Math.min(size, occupied.filter(isDone).length)} of ${size} members run ${what}${suffix}`,
+    details: { steadyMessage: `updating the members to ${what}${suffix}` },
   };
 };
 

@@ -98,6 +98,29 @@ describe('a planned change', () => {
     harness.close();
   });
 
+  test('passes no progress of single members through Crossplane', async () => {
+    const harness = await bootstrapped({ replicas: 5 });
+    const writes = new Map<string, number>();
+    const messages = new Set<string | undefined>();
+    let wasObservedEarly = false;
+    harness.store.onChange(({ object: { kind, metadata } }) => {
+      if (kind === 'EtcdMember') writes.set(metadata.name, (writes.get(metadata.name) ?? 0) + 1);
+      const { status, metadata: { generation } = {} } = harness.etcdCluster ?? {};
+      const progressing = status?.conditions?.find(({ reason }) => reason === 'RollingOut');
+      if (progressing !== undefined) messages.add(progressing.message);
+      if (harness.quorum?.status?.trial?.soak?.passed !== true && status?.phase === 'Updating')
+        wasObservedEarly ||= status.observedGeneration === generation && writes.get('demo-0') === 1;
+    });
+    harness.edit({ options: { snapshotCount: 5_000 } });
+    await harness.settled();
+    assert.deepEqual([...messages], ['updating the members to the current spec']);
+    assert.ok(wasObservedEarly, 'observedGeneration has waited for the status of each member');
+    // Its spec, its stop and its return. The next leader reports that too.
+    assert.ok([...writes.values()].filter((count) => count > 3).length <= 1, JSON.stringify([...writes]));
+    for (const { metadata, status } of harness.members) assert.equal(status?.observedGeneration, metadata.generation);
+    harness.close();
+  });
+
   test('keeps the EtcdCluster from being Ready until every member is updated', async () => {
     const harness = await bootstrapped();
     const old = new Set(harness.pods.map(({ metadata }) => metadata.uid));
