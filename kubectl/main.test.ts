@@ -100,6 +100,18 @@ describe('kubectl-etcd', () => {
     }
   });
 
+  it('retries while the API server is busy, but not forever', async () => {
+    const busy = { plural: 'etcdclusters', status: 429, message: 'storage is (re)initializing', retryAfterSeconds: 0 };
+    const brief = fake.inject.fault({ ...busy, times: 3 });
+    assert.deepEqual([(await run('status good')).code, brief.met()], [0, 3]);
+
+    const lasting = fake.inject.fault({ ...busy, times: 100 });
+    const { code, err } = await run('status good');
+    lasting.remove();
+    assert.deepEqual([code, lasting.met()], [1, 11]);
+    assert.match(err, /storage is \(re\)initializing/);
+  });
+
   it('prints the same versioned object as JSON and YAML', async () => {
     const [json, yaml] = await Promise.all([run('status good -o json'), run('-o yaml status good')]);
     const { at: _, ...found } = JSON.parse(json.out) as Record<string, unknown>;

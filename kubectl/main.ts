@@ -39,9 +39,22 @@ stdout.on('error', (error: NodeJS.ErrnoException) => {
 
 const printError = (text: string): void => void stderr.write(`${text}\n`);
 
+const pause = (ms: number): Promise<void> =>
+  new Promise((resolve) => {
+    const { signal } = abortController;
+    const done = (): void => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', done);
+      resolve();
+    };
+    const timer = setTimeout(done, ms);
+    signal.addEventListener('abort', done);
+    if (signal.aborted) done();
+  });
+
 const connectionFor = async (flags: Flags, canPrompt: boolean): Promise<Connection> => {
   const { access, namespace } = await connect(flags, env, canPrompt);
-  const config = { access, userAgent: `kubectl-etcd/${release.version}` };
+  const config = { access, userAgent: `kubectl-etcd/${release.version}`, pauseWhenBusy: pause };
   return {
     kube: createKube(config),
     namespace,
@@ -56,19 +69,6 @@ const connectionFor = async (flags: Flags, canPrompt: boolean): Promise<Connecti
     ask: (args, input) => runKubectlWithInput(kubectlArguments(flags, namespace, args), input, abortController.signal),
   };
 };
-
-const pause = (ms: number): Promise<void> =>
-  new Promise((resolve) => {
-    const { signal } = abortController;
-    const done = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = setTimeout(done, ms);
-    signal.addEventListener('abort', done);
-    if (signal.aborted) done();
-  });
 
 /** With `terminal: false`, Ctrl-C still raises SIGINT and exits as it does outside a prompt. */
 const prompt = async (question: string): Promise<string | undefined> => {

@@ -33,11 +33,16 @@ export type KubeClientConfig = {
   onRequest?: (observed: ObservedKubeRequest) => void;
   /** Called with the server's `Warning` headers, such as those about deprecated versions or dropped unknown fields. */
   onWarning?: (warning: string) => void;
+  /** If set, a request that gets a 429 is sent again after this pause. The controller requeues its work instead. */
+  pauseWhenBusy?: (ms: number) => Promise<void>;
 };
 
 type BufferedResponse = { status: number; text: string; retryAfterMs: number | undefined };
 
 const DEADLINE_MS = 10_000;
+/** As in client-go. The API server also responds with 429 while it fills the cache of a new or restarted resource. */
+const MAX_BUSY_RETRIES = 10;
+const BUSY_PAUSE_MS = { default: 1_000, max: 10_000 };
 /** Far above the size of any object or page. An endless body must fail rather than exhaust memory. */
 const MAX_BODY = 256 * 1024 * 1024;
 
@@ -174,6 +179,7 @@ const sendWithRetry = async (config: KubeClientConfig, call: Call, options: Call
   }
   let reauthenticated = false;
   let reset = false;
+  let busyRetries = 0;
   for (;;) {
     if (options.signal?.aborted) throw cancelledError(call);
     try {
@@ -181,6 +187,11 @@ const sendWithRetry = async (config: KubeClientConfig, call: Call, options: Call
       // Empty the array, because a keep-alive connection retains its first request and all that its listeners refer to.
       const response = { ...head, text: Buffer.concat(chunks.splice(0)).toString('utf8') };
       if (response.status >= 200 && response.status < 300) return response;
+      if (response.status === 429 && config.pauseWhenBusy !== undefined && busyRetries++ < MAX_BUSY_RETRIES) {
+        // The server has not executed the request, so any verb can be retried.
+        await config.pauseWhenBusy(Math.min(response.retryAfterMs ?? BUSY_PAUSE_MS.default, BUSY_PAUSE_MS.max));
+        continue;
+      }
       if (response.status !== 401 || reauthenticated) throw errorFromResponse(call, response);
       // An unauthorized request was not executed, so any verb can be retried after reloading the token.
       reauthenticated = true;
