@@ -42,7 +42,7 @@ const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
             reason: 'PeersUnprotected',
             message:
               'Clients must authenticate, but any process that can reach port 2380 of a member can act as a peer, write data and ' +
-              `disable authentication. ${takeover === undefined ? 'Add' : 'Once the migration is complete, add'} spec.tls.peer, which does not affect clients but cannot be removed again`,
+              `disable authentication. ${takeover === undefined ? 'Add' : 'Once no old member is left, add'} spec.tls.peer, which does not affect clients but cannot be removed again`,
           } as const,
         ]
       : []),

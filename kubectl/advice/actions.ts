@@ -143,6 +143,18 @@ export const showEtcdLogs =
   ({ pod }, kubectl) =>
     pod === undefined ? [] : [inspect('check the latest etcd logs', kubectl(`logs ${pod} --tail=50${options}`))];
 
+/**
+ * Close to its limit, etcd can hang instead of being killed, because the kernel keeps evicting its code and data. The
+ * operator does not restart a member that hangs, so only a new Pod gets the new limit.
+ */
+const checkMemoryLimit: ActionBuilder = (situation, kubectl) =>
+  situation.memoryLimit === undefined || situation.isInMemory !== false
+    ? []
+    : editSpec(
+        'raiseMemory',
+        `etcd can hang close to its memory limit. If it uses that much, raise resources.limits.memory (now ${situation.memoryLimit}) in the EtcdCluster, and then delete the Pods that hang. Their volumes keep the data`,
+      )(situation, kubectl);
+
 /** A hung process and a stalled disk cannot be told apart from outside. */
 export const diagnoseUnresponsive: ActionBuilder = (subject, kubectl) => [
   ...watch(subject, kubectl).map((action) => ({
@@ -154,6 +166,7 @@ export const diagnoseUnresponsive: ActionBuilder = (subject, kubectl) => [
     purpose:
       'if it persists or recurs, check the etcd logs. If they show "slow fdatasync" or "took too long", reduce other load on the node\'s disk or raise the CPU limit',
   })),
+  ...checkMemoryLimit(subject, kubectl),
 ];
 
 export const checkOperator: ActionBuilder = (_, kubectl) => [
@@ -203,6 +216,17 @@ export const startRecovery: ActionBuilder = ({ cluster }, kubectl) => [
   fix('recover', 'start the guided recovery from quorum loss', kubectl(`etcd recover ${cluster}`)),
 ];
 
+const diagnoseRunningMembers: ActionBuilder = (subject, kubectl) =>
+  subject.hasMemberProblems === false
+    ? [
+        inspect(
+          'if all nodes are ready, check the etcd logs for a slow disk or unreachable peers',
+          kubectl(`etcd logs ${subject.cluster} --since 10m`),
+        ),
+        ...checkMemoryLimit(subject, kubectl),
+      ]
+    : [];
+
 /** Members that restart at the same time, or that only their settings keep from starting, need no recovery. */
 export const regainQuorum: ActionBuilder = (subject, kubectl) => {
   const { cluster, details, hasDataToRecover } = subject;
@@ -212,7 +236,12 @@ export const regainQuorum: ActionBuilder = (subject, kubectl) => {
     return [fix('wait', purpose, kubectl(`etcd status ${cluster} --watch`)), ...nodes];
   }
   const canRecover = details?.recoveryOptions !== undefined || hasDataToRecover !== false;
-  return [...nodes, ...saveSurvivor(subject, kubectl), ...(canRecover ? startRecovery(subject, kubectl) : [])];
+  return [
+    ...nodes,
+    ...diagnoseRunningMembers(subject, kubectl),
+    ...saveSurvivor(subject, kubectl),
+    ...(canRecover ? startRecovery(subject, kubectl) : []),
+  ];
 };
 
 export const retryMember =

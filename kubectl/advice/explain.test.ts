@@ -36,6 +36,8 @@ const bootstrapped = async (): Promise<Harness> => {
   return harness;
 };
 
+const TAKEOVER = { clusterID: '1', service: 'old', revision: '1', size: 3, since: '2030-01-01T00:00:00Z' };
+
 const commands = ({ actions }: ClusterExplanation): string[] => actions.map(({ command }) => command);
 
 describe('explain', () => {
@@ -169,6 +171,39 @@ describe('explain', () => {
     const text = explanationText(page, await explain(harness));
     assert.match(text, /the data of demo-0, demo-1 is lost/);
     assert.doesNotMatch(text.split(/^Rule/m)[0] ?? '', /majority still has|wait a minute/);
+    harness.close();
+  });
+
+  it('looks beyond the nodes if quorum is lost although no member reports a problem', async () => {
+    const harness = createHarness();
+    harness.apply({ resources: { limits: { memory: '96Mi' } } });
+    await harness.settled();
+    const names = harness.pods.map(({ metadata }) => metadata.name);
+    harness.etcd.partition(...names.map((name) => [harness.kubelet.clientURL(name)]));
+    for (const name of names) harness.kubelet.kill(name);
+    await harness.advance(180_000);
+    const found = await explain(harness);
+    assert.deepEqual([found.waitsFor?.reason, found.troubles], ['QuorumLost', []]);
+    assert.deepEqual(commands(found).slice(0, 3), [
+      'kubectl get nodes',
+      'kubectl etcd logs demo --since 10m -n team-a',
+      'kubectl edit etcdcluster demo -n team-a',
+    ]);
+    harness.close();
+  });
+
+  it('puts peer TLS off only while members of the previous etcd are left', async () => {
+    const harness = createHarness();
+    harness.apply({ auth: { enabled: true, allowPlaintext: true } });
+    await harness.settled();
+    const adviceWith = async (oldMembers: readonly object[]): Promise<string> => {
+      harness.change(resources.etcdquorums, 'demo', ({ status }) =>
+        Object.assign(status ?? {}, { takingOver: { ...TAKEOVER, oldMembers } }),
+      );
+      return (await explain(harness)).actions.find(({ id }) => id === 'protectPeers')?.purpose ?? '';
+    };
+    assert.match(await adviceWith([{ id: '1', name: 'old-0' }]), /^only once the old members have been replaced/);
+    assert.match(await adviceWith([]), /^secure the connections/);
     harness.close();
   });
 

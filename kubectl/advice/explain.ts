@@ -207,6 +207,8 @@ const backupRemarks = (observed: ObservedCluster, { waitsFor }: ClusterStatus): 
 
 const isWait = ({ id }: Suggestion): boolean => id === 'wait';
 
+const isRecovery = ({ id }: Suggestion): boolean => id === 'saveSurvivor' || id === 'recover';
+
 const withoutWaiting = (remedy: Remedy): Remedy => ({
   ...remedy,
   actions: remedy.actions.filter((action) => !isWait(action)),
@@ -241,10 +243,13 @@ const collectRemedies = (
   // A rollout waits for every member, whatever its problem.
   const isStopped =
     causes.length > 0 || (waitsFor.reason === 'RollingOut' && others.some(({ reason }) => reason !== 'NotReported'));
+  const { actions } = isStopped ? withoutWaiting(clusterRemedy) : clusterRemedy;
   return [
     ...causes.map(memberRemedy),
-    isStopped ? withoutWaiting(clusterRemedy) : clusterRemedy,
+    { ...clusterRemedy, actions: actions.filter((action) => !isRecovery(action)) },
     ...others.filter((problem) => !causes.includes(problem)).map(memberRemedy),
+    // A recovery can lose data, so it follows everything that may bring the members back.
+    { actions: actions.filter(isRecovery) },
   ];
 };
 
@@ -277,7 +282,7 @@ const selectActions = (remedies: readonly Remedy[], about: Situation): Suggestio
     // Several fields may need an edit, and one must not hide another.
     ({ command, purpose, editsSpec }) => (editsSpec === true ? purpose : command),
   )
-    .filter(({ id }, index) => index < MAX_ACTIONS || id === 'saveSurvivor' || id === 'recover')
+    .filter((action, index) => index < MAX_ACTIONS || isRecovery(action))
     .map((action) => withWarning(action, about));
 
 export const buildExplanation = (
@@ -316,6 +321,7 @@ export const buildExplanation = (
       about,
       kubectl,
     ),
+    ...(state === 'Paused' ? [remedyFor('ClusterPaused', about, kubectl)] : []),
     // These come after the cluster's own remedy, which several of them would otherwise push out of the list.
     ...restoreRemedies('RestoreFailed'),
     ...unreadyUsers.slice(0, MAX_EXPLAINED_USERS).map((user) => userRemedy(user, kubectl)),

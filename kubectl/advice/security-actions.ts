@@ -23,8 +23,8 @@ export const installCertManager: ActionBuilder = (situation, kubectl) => [
 ];
 
 /** A change of TLS would replace members that a migration has only just adopted. */
-const whenMigrated = ({ isTakingOver }: Parameters<ActionBuilder>[0]): string =>
-  isTakingOver === true ? 'only once the migration is complete, ' : '';
+const whenMigrated = ({ hasOldMembers }: Parameters<ActionBuilder>[0]): string =>
+  hasOldMembers === true ? 'only once the old members have been replaced, ' : '';
 
 /**
  * `managed` also stands for client TLS, unless the spec itself says otherwise. It would replace the client certificates

@@ -21,7 +21,7 @@ export type Situation = {
   readonly formerVersion?: string | undefined;
   readonly isBootstrapped?: boolean | undefined;
   /** Whether members of a previous etcd still vote. */
-  readonly isTakingOver?: boolean | undefined;
+  readonly hasOldMembers?: boolean | undefined;
   /** Whether `kubectl etcd migrate` has created the EtcdCluster, and has yet to confirm the takeover. */
   readonly isMigrationPreparing?: boolean | undefined;
   /** The EtcdCluster's `status.takenNames`. */
@@ -34,6 +34,7 @@ export type Situation = {
 
   /** `spec.resources.limits.memory` of the EtcdCluster. */
   readonly memoryLimit?: string | number | undefined;
+  readonly isInMemory?: boolean | undefined;
   /** `spec.storage.size` of the EtcdCluster. */
   readonly volumeSize?: string | number | undefined;
   /** Set while a volume has not reached `volumeSize`. */
@@ -54,6 +55,8 @@ export type Situation = {
 
   /** False if every member that is down has a cause other than its node, or if most have lost their data. */
   readonly mayBeNodes?: boolean | undefined;
+  /** Whether any member reports a problem. One that has restarted and then hangs does not. */
+  readonly hasMemberProblems?: boolean | undefined;
   /** The member with the most data during a quorum loss, if `snapshot save` can read it. */
   readonly survivor?: string | undefined;
   /** Whether the operator knows of any survivor or backup during a quorum loss. */
@@ -131,11 +134,12 @@ export const describeSituation = (
     // During an upgrade the status lists both versions, as in 3.5.35-3.6.16.
     formerVersion: version === wantedVersion || version?.includes('-') ? undefined : version,
     isBootstrapped: clusterID !== undefined,
-    isTakingOver: quorum?.status?.takingOver !== undefined,
+    hasOldMembers: (quorum?.status?.takingOver?.oldMembers.length ?? 0) > 0,
     isMigrationPreparing: isMigrationPreparing(etcdCluster),
     takenNames: etcdCluster?.status?.takenNames,
     ...describeTls(observed),
     memoryLimit: etcdCluster?.spec.resources?.limits?.memory,
+    isInMemory: quorum && quorum.spec.medium === 'Memory',
     volumeSize: etcdCluster?.spec.storage?.size,
     smallestVolumeSize: etcdCluster?.status?.smallestVolumeSize,
     previousVolumes: quorum?.status?.previousVolumes,
@@ -145,6 +149,7 @@ export const describeSituation = (
     hasArchive: observedArchive(observed) !== undefined && !isArchiveSuspended(observed),
     hasLostBackups: observedArchive(observed)?.lastLossTime !== undefined,
     mayBeNodes: mayBeNodes(troubles, members.length),
+    hasMemberProblems: troubles.length > 0,
     survivor: findSurvivor(observed),
     hasDataToRecover: quorum?.status && hasDataToRecover(quorum.status),
   };

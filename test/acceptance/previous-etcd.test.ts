@@ -6,8 +6,9 @@ import { condition, etcdCluster, getCluster, OLDER_VERSION, podsOf, ready } from
 import { eventually } from '../e2e/eventually.ts';
 import { inNamespace, type TestNamespace } from '../e2e/namespace.ts';
 import { TAKEOVER_WAIT } from '../e2e/takeover.ts';
-import { etcdMigrate, startPlain } from './migrate/running.ts';
+import { etcdMigrate, startPlain, startWithPeerTls } from './migrate/running.ts';
 import { HEADLESS } from './migrate/sources.ts';
+import { waitForSuggestion } from './plugin/advice.ts';
 import { openTerminal, type Terminal } from './plugin/terminal.ts';
 
 const until = (ns: TestNamespace, name: string, type: string, wanted: Parameters<typeof condition>[2]) =>
@@ -51,14 +52,21 @@ for (const [storage, type, command, flags] of [
 }
 
 test(
-  'adopted members get their DNS names back after a chart has changed their Service',
+  'adopted members get their DNS names back after a chart has changed their Service and peer Certificate',
   inNamespace('unselected', async (ns, t) => {
     const terminal = await openTerminal(ns, t);
-    await startPlain(ns, terminal);
+    await startWithPeerTls(ns);
     assert.equal((await etcdMigrate(terminal, ['mydb', '--skip-backup'])).code, 0);
+    const waitUntilIssued = (revision: number) =>
+      ns.kubectl(['wait', 'certificate/peer', `--for=jsonpath={.status.revision}=${revision}`, '--timeout=60s']);
+    await ns.kubectl(['patch', 'certificate/peer', '--type=json', '-p', '[{"op":"remove","path":"/spec/dnsNames/1"}]']);
+    await waitUntilIssued(2);
     await ns.kubectl(['set', 'selector', 'service', HEADLESS, 'app=next']);
     await until(ns, 'mydb-new', 'Degraded', { status: 'True', reason: 'OldMemberDown' });
+    const { command } = await waitForSuggestion(terminal, 'mydb-new', 'addPeerName');
     await followAdvice(terminal, 'mydb-new', 'kubectl set selector');
+    await terminal.type(command.replace('PEER_CERTIFICATE', 'peer'), /patched/);
+    await waitUntilIssued(3);
     await until(ns, 'mydb-new', 'Degraded', { status: 'False' });
     await ns.kubectl(['delete', 'pod', 'mydb-1'], { timeoutMs: 120_000 });
     await ns.kubectl(['rollout', 'status', 'statefulset/mydb', '--timeout=300s'], { timeoutMs: 310_000 });

@@ -12,7 +12,18 @@ import { eventually } from '../../e2e/eventually.ts';
 import { allKinds, restrictedContainer, restrictedPod, type TestNamespace } from '../../e2e/namespace.ts';
 import type { Transport } from '../../e2e/secure-traffic.ts';
 import type { Terminal } from '../plugin/terminal.ts';
-import { AENIX_CRD, aenix, bitnami, certificates, cozystack, createAll, object, plain, type Site } from './sources.ts';
+import {
+  AENIX_CRD,
+  aenix,
+  bitnami,
+  certificates,
+  cozystack,
+  createAll,
+  object,
+  plain,
+  type Site,
+  withPeerTls,
+} from './sources.ts';
 
 const siteOf = (ns: TestNamespace): Site => ({
   namespace: ns.namespace,
@@ -130,6 +141,11 @@ export const startPlain: Start = async (ns) => {
   await createAll(siteOf(ns), plain(siteOf(ns)));
   await rolledOut(ns);
   return undefined;
+};
+
+export const startWithPeerTls = async (ns: TestNamespace): Promise<void> => {
+  await createAll(siteOf(ns), withPeerTls(siteOf(ns)));
+  await rolledOut(ns);
 };
 
 export const startCozystack = async (ns: TestNamespace, isAdopted: boolean): Promise<Transport> => {

@@ -335,6 +335,31 @@ export const plain = (site: Site, container: object = {}): Manifest[] => {
   });
 };
 
+/** Its peers use the Certificate `peer`. Of its names, only that of the headless Service resolves to them. */
+export const withPeerTls = (site: Site): Manifest[] => {
+  const domain = `${HEADLESS}.${site.namespace}.svc`;
+  const flags = {
+    ...addresses(domain, 'http', 'https'),
+    'initial-cluster': initialCluster(domain, 'https'),
+    'peer-client-cert-auth': 'true',
+    'peer-trusted-ca-file': '/pki/ca.crt',
+    'peer-cert-file': '/pki/tls.crt',
+    'peer-key-file': '/pki/tls.key',
+  };
+  const spec = {
+    secretName: 'peer',
+    issuerRef: { name: 'server-ca' },
+    privateKey: { algorithm: 'ECDSA' },
+    dnsNames: [`*.${domain}`, HEADLESS],
+    usages: ['server auth', 'client auth'],
+  };
+  return [
+    ...certificates(site),
+    object('cert-manager.io/v1', 'Certificate', 'peer', { spec }),
+    ...workload({ app: 'mydb' }, podSpec(site, { flags, secrets: { peer: '/pki' } }), {}, 2379),
+  ];
+};
+
 /** A cluster of cozystack/etcd-operator, which it either created or adopted from etcd.aenix.io. Crossplane is paused. */
 export const cozystack = async (site: Site, isAdopted: boolean): Promise<void> => {
   const { version, namespace } = site;

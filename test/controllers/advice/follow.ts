@@ -21,14 +21,16 @@ export type Case = {
   readonly prepare?: (harness: Harness) => void;
   /** A merge patch of the spec, or a fault. */
   readonly cause?: Patch | ((harness: Harness, cluster: Cluster) => unknown);
-  /** What `explain` reports, and no longer does in the end. */
-  readonly reason: Reason | 'SharedNode';
+  /** The reason or state that `explain` reports, and no longer does in the end. */
+  readonly reason: Reason | 'SharedNode' | 'Paused';
   /** All fixes that it suggests, in order. Defaults to only the one that is followed. */
   readonly offers?: readonly Fix[];
   /** What the user enters for `kubectl edit`. The advice or the message must name each field. */
   readonly edit?: Patch;
   /** What happens outside of kubectl, such as the repair of a node. */
   readonly byHand?: (harness: Harness) => unknown;
+  /** What the advice says to do after its command. */
+  readonly afterwards?: (harness: Harness, cluster: Cluster) => unknown;
   /** The fix leaves the reason, and this tells that it has done its part. */
   readonly helps?: (cluster: Cluster) => boolean;
 };
@@ -60,7 +62,7 @@ const causesIn = ({ waitsFor, troubles, remarks }: ClusterExplanation) => [
 ];
 
 const reports = (explanation: ClusterExplanation, reason: string): boolean =>
-  causesIn(explanation).some((cause) => cause.reason === reason);
+  explanation.state === reason || causesIn(explanation).some((cause) => cause.reason === reason);
 
 const explainUntil = async (cluster: Cluster, goal: (explanation: ClusterExplanation) => boolean) => {
   const deadline = cluster.harness.clock.elapsed() + 900_000;
@@ -135,6 +137,7 @@ export const follow = async (id: Fix, given: Case, kind: Kind): Promise<void> =>
     await cluster.run(10_000);
     const wasWritable = cluster.takeLongestGapMs() === 0;
     await execute({ cluster, patch }, action, given, said);
+    await given.afterwards?.(cluster.harness, cluster);
     const isOver = (now: ClusterExplanation): boolean => helps?.(cluster) ?? !reports(now, reason);
     await explainUntil(cluster, (now) => isOver(now) && now.state === 'Healthy' && cluster.isWhole());
 

@@ -1,4 +1,4 @@
-/** How each fix that `explain` suggests is followed, or why it is not. */
+/** How each fix that `explain` suggests is followed. */
 import { externalServiceName } from '../../../api/names.ts';
 import type { Fix } from '../../../kubectl/advice/fixes.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
@@ -44,6 +44,20 @@ const CROWDED = {
   offers: ['moveMember', 'rebalance'],
 } satisfies Case;
 
+const HANGING = {
+  when: 'every member hangs at its limit',
+  with: LOW_MEMORY,
+  cause: async ({ etcd, kubelet }: Harness, { memberPods, run }) => {
+    for (const { metadata } of memberPods()) etcd.hang(kubelet.clientURL(metadata.name));
+    await run(120_000);
+  },
+  reason: 'QuorumLost',
+  edit: memoryLimit('1Gi'),
+  afterwards: (harness, { memberPods }) => {
+    for (const { metadata } of memberPods()) harness.remove(resources.pods, metadata.name);
+  },
+} satisfies Omit<Case, 'on'>;
+
 const AUTH_REMOVED = {
   when: 'spec.auth.enabled is removed',
   cause: { auth: { enabled: null } },
@@ -59,6 +73,7 @@ const PLAINTEXT = {
 } as const;
 
 const RUNBOOKS = { by: 'test/acceptance/runbooks.test.ts' };
+const REMEDIES = { untested: 'it needs Crossplane, a store or a real etcd' };
 const USERS = { by: 'test/controllers/security/users.test.ts' };
 
 export const TABLE: Readonly<Record<Fix, Row>> = {
@@ -153,6 +168,8 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
       reason: 'OutOfMemory',
       edit: memoryLimit('1Gi'),
     },
+    { ...HANGING, on: README, offers: ['bringNodeBack', 'raiseMemory', 'recover'] },
+    { ...HANGING, on: [...PASSWORDS, ...SINGLE], offers: ['bringNodeBack', 'raiseMemory'] },
   ],
   addMembers: [
     {
@@ -163,7 +180,9 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
       reason: 'RolloutHeld',
     },
   ],
-  unpause: { untested: 'only snapshots and restores report ClusterPaused, and there is no client to keep running' },
+  unpause: [
+    { when: 'it is paused', on: THREE_MEMBERS, cause: { replicas: 0 }, reason: 'Paused', edit: { replicas: 3 } },
+  ],
   resume: [
     {
       when: 'it is suspended',
@@ -173,7 +192,7 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
       edit: { suspend: null },
     },
   ],
-  resumeCrossplane: { untested: 'the fake Crossplane cannot be paused' },
+  resumeCrossplane: REMEDIES,
   reapply: { by: 'test/controllers/deletion/undelete-scenarios.ts' },
   correctPolicy: { by: 'test/controllers/bad-commits/table.test.ts' },
   overridePolicy: [
@@ -249,13 +268,13 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
   ],
   deleteKeys: RUNBOOKS,
   compact: RUNBOOKS,
-  enableCompaction: { untested: 'the fake etcd does not compact by itself' },
+  enableCompaction: REMEDIES,
 
   bringNodeBack: [{ when: 'its node is lost', on: SINGLE, cause: loseNode, reason: 'NodeLost', byHand: restoreNodes }],
   deleteNode: [
     {
       when: 'a node is lost',
-      on: PASSWORDS,
+      on: THREE_MEMBERS,
       cause: loseNode,
       reason: 'NodeLost',
       offers: ['bringNodeBack', 'deleteNode'],
@@ -300,7 +319,7 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
   ],
   removeUnknownMember: { by: 'test/acceptance/plugin-go-commands.test.ts' },
   restoreSelector: { by: 'test/acceptance/previous-etcd.test.ts' },
-  addPeerName: { untested: 'the harness has no chart whose Certificate it could patch' },
+  addPeerName: { by: 'test/acceptance/previous-etcd.test.ts' },
 
   saveSurvivor: { by: 'test/contract/save-member.test.ts' },
   recover: [
@@ -328,8 +347,8 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
     },
   ],
   correctSource: { by: 'test/controllers/members/spec-correction-scenarios.ts' },
-  correctDestination: { untested: 'the cluster has not started, so it has no client' },
-  startNewArchive: { untested: 'the harness runs no archiver' },
+  correctDestination: REMEDIES,
+  startNewArchive: REMEDIES,
   cancelRestore: { by: 'test/controllers/holds/restores.ts' },
   restoreVolume: { by: 'test/acceptance/previous-etcd.test.ts' },
   ignoreVolumes: { by: 'test/controllers/previous-volumes.test.ts' },
