@@ -131,6 +131,8 @@ export type RefusedFlags = {
   readonly flags: readonly string[];
   /** Completes "cannot be set, because". */
   readonly because: string;
+  /** What to do instead, if the spec has another way. */
+  readonly remedy?: string;
 };
 
 export const REFUSED_FLAGS: readonly RefusedFlags[] = [
@@ -140,14 +142,20 @@ export const REFUSED_FLAGS: readonly RefusedFlags[] = [
   },
   {
     flags: ['listen-*', '*advertise-*', 'socket-reuse-*'],
-    because: 'the Services and probes depend on the ports and addresses; use spec.externalService for other names',
+    because: 'the Services and probes depend on the ports and addresses',
+    remedy: 'use spec.externalService for other names',
   },
-  { flags: ['data-dir', 'wal-dir'], because: "the operator finds a member's data by its path; use spec.storage" },
+  {
+    flags: ['data-dir', 'wal-dir'],
+    because: "the operator finds a member's data by its path",
+    remedy: 'use spec.storage',
+  },
   {
     flags: ['cert-file', 'key-file', 'trusted-ca-file', 'client-*', 'peer-*', 'auto-tls', 'self-signed-cert-validity'],
-    because: 'the operator mounts the certificates and decides whom members trust; use spec.tls',
+    because: 'the operator mounts the certificates and decides whom members trust',
+    remedy: 'use spec.tls',
   },
-  { flags: ['auth-token'], because: 'the operator mounts the signing key; use spec.auth.jwt' },
+  { flags: ['auth-token'], because: 'the operator mounts the signing key', remedy: 'use spec.auth.jwt' },
   {
     flags: ['log-outputs', 'enable-log-rotation', 'log-rotation-config-json'],
     because: "the operator reads the cause of a crash from the container's output",
@@ -155,7 +163,8 @@ export const REFUSED_FLAGS: readonly RefusedFlags[] = [
   { flags: ['unsafe-no-fsync'], because: 'a power failure would lose acknowledged writes' },
   {
     flags: ['force-new-cluster'],
-    because: 'each member would form a cluster of its own; use spec.recovery after a quorum loss',
+    because: 'each member would form a cluster of its own',
+    remedy: 'use spec.recovery after a quorum loss',
   },
   {
     flags: ['enable-v2*', 'v2-deprecation', 'proxy*'],
@@ -207,7 +216,8 @@ export const classifyFlag = (flag: string, text: string): FlagClass => {
       : refused(`must be ${extra.type.expected}`);
   }
   const group = REFUSED_FLAGS.find(({ flags }) => new RegExp(flagPattern(flags)).test(flag));
-  return refused(group === undefined ? UNKNOWN_FLAG : `cannot be set, because ${group.because}`);
+  if (group === undefined) return refused(UNKNOWN_FLAG);
+  return refused(`cannot be set, because ${group.because}${group.remedy === undefined ? '' : `; ${group.remedy}`}`);
 };
 
 export const UNKNOWN_FLAG = 'is not a flag of etcd 3.5 to 3.7';

@@ -12,6 +12,7 @@ import { commandReference } from './command-reference.ts';
 import { conditionsReference } from './conditions-reference.ts';
 import { buildDashboards } from './dashboards.ts';
 import { withDefaults } from './defaults-schema.ts';
+import { GUARD, withSharedExpressions } from './guard-policy.ts';
 import { withFlagRules, withOptions } from './option-schemas.ts';
 import { buildPrometheusRule } from './prometheus-rule.ts';
 import { definitions, parseKinds } from './schema.ts';
@@ -33,6 +34,7 @@ export const renderGeneratedFiles = async (root: string): Promise<Map<string, st
   const all = parseKinds(files);
   for (const kind of all) files.set(`api/generated/${kind.kind.toLowerCase()}.gen.ts`, await generateTypes(kind));
   files.set('deploy/policy/admission.gen.yaml', admissionManifests());
+  files.set(GUARD, withSharedExpressions(await readFile(join(root, GUARD), 'utf8')));
   files.set('deploy/argocd/argocd-cm.yaml', await buildArgocdSettings(root));
   files.set('deploy/monitoring/prometheusrule.yaml', await buildPrometheusRule(root));
   for (const [path, text] of [...buildDashboards(), ...apiReference(all), conditionsReference()]) files.set(path, text);

@@ -1,12 +1,12 @@
 /** Writes the schemas of etcd's options from api/etcd-options.ts into the definitions of EtcdCluster and EtcdMember. */
-import { Document, isCollection, parseDocument, type Range, visit, YAMLMap } from 'yaml';
+import { isCollection, parseDocument, YAMLMap } from 'yaml';
 import { EXTRA_FLAGS, FIXED_FLAGS, flagPattern, REFUSED_FLAGS } from '../api/etcd-flags.ts';
 import { durationRule, ETCD_OPTIONS, type EtcdOption, flagsOf } from '../api/etcd-options.ts';
+import { replaceRange } from './schema-yaml.ts';
 
 const MEMBER = 'runtime/crds/etcdmember.yaml';
 const DEFINITIONS = ['xrds/etcdcluster.yaml', MEMBER];
 const SPEC = ['spec', 'versions', 0, 'schema', 'openAPIV3Schema', 'properties', 'spec'];
-const LINE_WIDTH = 120;
 
 const SCHEMAS = Object.fromEntries(Object.entries(ETCD_OPTIONS).map(([option, { schema }]) => [option, schema]));
 
@@ -17,23 +17,6 @@ const MEMBER_SCHEMAS = {
     description: "The flags from the EtcdCluster's spec.extraArgs that have no field here, without experimental-.",
     additionalProperties: { type: 'string', description: 'Flag value.' },
   },
-};
-
-const toIndentedYaml = (column: number, value: unknown): string => {
-  const schemas = new Document(value);
-  visit(schemas, {
-    Scalar: (_, node) => {
-      if (typeof node.value === 'string' && node.value.length > LINE_WIDTH - column) node.type = 'BLOCK_FOLDED';
-    },
-  });
-  const text = schemas.toString({ lineWidth: LINE_WIDTH - column }).trimEnd();
-  return text.replaceAll('\n', `\n${' '.repeat(column)}`);
-};
-
-/** Replaces the YAML node in this range, which must start on its own line, with the value. */
-const replaceRange = (definition: string, [start, end]: Range, value: unknown): string => {
-  const column = start - definition.lastIndexOf('\n', start) - 1;
-  return `${definition.slice(0, start)}${toIndentedYaml(column, value)}\n${definition.slice(end)}`;
 };
 
 /**
@@ -80,9 +63,9 @@ const flagRules = (): readonly { readonly rule: string; readonly message: string
       message:
         'spec.extraArgs has a key that is not a flag of etcd 3.5 to 3.7; check its spelling, and leave out the leading dashes',
     },
-    ...REFUSED_FLAGS.map(({ flags, because }) => ({
+    ...REFUSED_FLAGS.map(({ flags, because, remedy = 'remove it' }) => ({
       rule: `self.all(flag, !flag.matches('${flagPattern(flags)}'))`,
-      message: `spec.extraArgs cannot set ${anyOf(flags)}, because ${because.includes('; ') ? because : `${because}; remove it`}`,
+      message: `spec.extraArgs cannot set ${anyOf(flags)}, because ${because}; ${remedy}`,
     })),
     ...[...Map.groupBy(Object.entries(EXTRA_FLAGS), ([, { type }]) => type)].map(([type, entries]) => {
       const flags = entries.map(([flag]) => flag);

@@ -5,6 +5,8 @@
 # If Crossplane runs in another namespace or under another ServiceAccount, change its name in `by-a-user` below. If a
 # backup tool restores EtcdMembers, add its account there. Match full names, because any user can create an account with
 # the same suffix.
+#
+# npm run generate writes `by-a-user` and `canDeletePods` from functions/policy/admission.ts.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -25,11 +27,11 @@ spec:
     # Crossplane counts as a user when it applies an object for a Composition of another kind, such as a platform's own.
     - name: by-a-user
       expression: >-
-        !(request.userInfo.username in ['system:serviceaccount:crossplane-system:crossplane',
-        'system:serviceaccount:etcd-operator-system:etcd-operator-runtime']) ||
-        dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
-        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner,
-        owner.?controller.orValue(false) && !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))
+        !(request.userInfo.username in
+        ["system:serviceaccount:crossplane-system:crossplane","system:serviceaccount:etcd-operator-system:etcd-operator-runtime"])
+        || dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))
     - name: not-a-schedule-of-the-user
       expression: >-
         request.resource.resource != 'etcdsnapshotschedules' ||
@@ -39,7 +41,9 @@ spec:
     # Crossplane's permissions are not those of the tenant for whom it composes.
     - name: canDeletePods
       expression: >-
-        !dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
         authorizer.group('').resource('pods').namespace(request.namespace).check('delete').allowed()
     - name: composition
       expression: 'dyn(object).?spec.?crossplane.orValue({})'

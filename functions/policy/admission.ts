@@ -35,17 +35,22 @@ export const OPERATOR_ACCOUNTS = [
 /**
  * Crossplane applies this object for a Composition of another kind, such as a platform's own, whose values may come from
  * a tenant. It always makes the composite resource the controller, and has other field managers for its own writes to an
- * EtcdCluster. deploy/policy/guard.yaml has the same expression.
+ * EtcdCluster.
  */
 const COMPOSED_BY_ANOTHER_KIND =
   "dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') && " +
   'dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, ' +
   `owner.?controller.orValue(false) && !owner.apiVersion.startsWith('${GROUP}/'))`;
 
-const BY_A_USER = {
+export const BY_A_USER = {
   name: 'by-a-user',
   expression: `!(request.userInfo.username in ${JSON.stringify(OPERATOR_ACCOUNTS)}) || ${COMPOSED_BY_ANOTHER_KIND}`,
 };
+
+/** Crossplane's own permissions do not count, because they are not those of the tenant for whom it composes. */
+export const mayOnPods = (verb: 'create' | 'delete'): string =>
+  `!(${COMPOSED_BY_ANOTHER_KIND}) && ` +
+  `authorizer.group('').resource('pods').namespace(request.namespace).check('${verb}').allowed()`;
 
 type Requests = { readonly operations: readonly ('CREATE' | 'UPDATE')[]; readonly objectSelector?: object };
 
@@ -166,9 +171,7 @@ const labelGuard = (): object[] =>
         {
           expression:
             '(oldObject != null && dyn(object).spec.destination == dyn(oldObject).spec.destination) || ' +
-            // Crossplane's permissions are not those of the tenant.
-            `!(${COMPOSED_BY_ANOTHER_KIND}) && ` +
-            "authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()",
+            mayOnPods('create'),
           reason: 'Forbidden',
           message:
             `you need permission to create Pods to set spec.destination of an object labelled ${LABELS.generated}; ` +
