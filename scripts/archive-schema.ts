@@ -99,12 +99,15 @@ const status: Schema = {
   },
 };
 
+const HOUR_AND_MINUTE = '([01][0-9]|2[0-3]):[0-5][0-9]';
+
 /**
- * Replaces `format: date-time`, which rejects a space for the T and only says "must be of type date-time". The
- * conversion fails for a date such as 30 February.
+ * Replaces `format: date-time`, which rejects a space for the T and only says "must be of type date-time". For a date
+ * such as 30 February, the conversion fails in the API server, and gives another day in the offline check.
  */
 const TIME_RULE =
-  "self.matches('^[0-9-]{10}[Tt ][0-9:]{8}([.][0-9]+)?([Zz]|[+-][0-9:]{5})$') && timestamp(self.upperAscii().replace(' ', 'T')) >= timestamp('0001-01-01T00:00:00Z')";
+  `self.matches('^[0-9]{4}(-[0-9]{2}){2}[Tt ]${HOUR_AND_MINUTE}:[0-5][0-9]([.][0-9]+)?([Zz]|[+-]${HOUR_AND_MINUTE})$') && ` +
+  "timestamp(self.substring(0, 10) + 'T00:00:00Z').getDate() == int(self.substring(8, 10))";
 
 /** @param path the path of the source that contains this field */
 export const archiveTarget = (path: string): Schema => ({

@@ -262,6 +262,20 @@ test('whatever the API server would reject in a new object is reported with its 
   );
 });
 
+test("the schema's rules are evaluated, also those that compare fields", () => {
+  const messages = (fields: string): string[] =>
+    check('EtcdCluster', parse(manifest('EtcdCluster', 'demo', `{version: 3.6.16, ${fields}}`))).map(
+      ({ message }) => message,
+    );
+  assert.deepEqual(messages('imageRepository: registry.example.org/etcd, imageTagSuffix: -fips'), []);
+  for (const [fields, expected] of [
+    ['resources: {requests: {memory: 2Gi}, limits: {memory: 1Gi}}', /limits/],
+    ['options: {autoCompactionMode: revision, autoCompactionRetention: 1h}', /autoCompactionRetention/],
+    ['backup: {destination: {}}', /destination/],
+  ] as const)
+    assert.match(messages(fields).join(), expected);
+});
+
 test('an export may be larger than the files that the plugin reads', async () => {
   const { manifests, unreadable } = await readFiles(join(directory, 'export.json'), check);
   assert.deepEqual([manifests.map(({ name }) => name), unreadable], [['first', 'last'], []]);

@@ -863,7 +863,7 @@ spec:
                                 - rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest, has(self.closed) && self.closed].filter(given, given).size() == 1'
                                   message: 'spec.bootstrap.restore.source.archive must have exactly one of time, revision, latest: true and closed: true; set one and remove any others'
                               properties:
-                                time: {type: string, maxLength: 64, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.', x-kubernetes-validations: [{rule: "self.matches('^[0-9-]{10}[Tt ][0-9:]{8}([.][0-9]+)?([Zz]|[+-][0-9:]{5})$') && timestamp(self.upperAscii().replace(' ', 'T')) >= timestamp('0001-01-01T00:00:00Z')", message: spec.bootstrap.restore.source.archive.time must be an existing date and time with its zone; write it like 2026-12-24T09:14:00Z}]}
+                                time: {type: string, maxLength: 64, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.', x-kubernetes-validations: [{rule: "self.matches('^[0-9]{4}(-[0-9]{2}){2}[Tt ]([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?([Zz]|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$') && timestamp(self.substring(0, 10) + 'T00:00:00Z').getDate() == int(self.substring(8, 10))", message: spec.bootstrap.restore.source.archive.time must be an existing date and time with its zone; write it like 2026-12-24T09:14:00Z}]}
                                 revision: {type: string, maxLength: 15, pattern: '^[1-9][0-9]*$', description: 'Restores the data as it was at this revision, in decimal and in quotes.'}
                                 latest: {type: boolean, description: Restores the last archived revision.}
                                 closed: {type: boolean, description: 'Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.'}
@@ -1091,7 +1091,7 @@ spec:
                             - rule: '[has(self.time), has(self.revision), has(self.latest) && self.latest, has(self.closed) && self.closed].filter(given, given).size() == 1'
                               message: 'spec.recovery.source.archive must have exactly one of time, revision, latest: true and closed: true; set one and remove any others'
                           properties:
-                            time: {type: string, maxLength: 64, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.', x-kubernetes-validations: [{rule: "self.matches('^[0-9-]{10}[Tt ][0-9:]{8}([.][0-9]+)?([Zz]|[+-][0-9:]{5})$') && timestamp(self.upperAscii().replace(' ', 'T')) >= timestamp('0001-01-01T00:00:00Z')", message: spec.recovery.source.archive.time must be an existing date and time with its zone; write it like 2026-12-24T09:14:00Z}]}
+                            time: {type: string, maxLength: 64, description: 'Restores the data as it was at this time, such as 2026-12-24T09:14:00Z or 2026-12-24 10:14:00+01:00.', x-kubernetes-validations: [{rule: "self.matches('^[0-9]{4}(-[0-9]{2}){2}[Tt ]([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]+)?([Zz]|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$') && timestamp(self.substring(0, 10) + 'T00:00:00Z').getDate() == int(self.substring(8, 10))", message: spec.recovery.source.archive.time must be an existing date and time with its zone; write it like 2026-12-24T09:14:00Z}]}
                             revision: {type: string, maxLength: 15, pattern: '^[1-9][0-9]*$', description: 'Restores the data as it was at this revision, in decimal and in quotes.'}
                             latest: {type: boolean, description: Restores the last archived revision.}
                             closed: {type: boolean, description: 'Restores the final revision of a cluster that was paused or deleted, so that no write is lost. A new cluster waits until the archive is closed.'}
@@ -2612,7 +2612,7 @@ spec:
                           - rule: >-
                               self.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)*[a-z]([-a-z0-9]*[a-z0-9])?$') ||
                               self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)$') ||
-                              self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)$') &&
+                              self.lowerAscii().matches(r'^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)$') &&
                               !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
                             message: >-
                               spec.externalService.names has an invalid name; use a lowercase DNS name or an IP address,
@@ -2653,7 +2653,7 @@ spec:
                         x-kubernetes-validations:
                           - rule: >-
                               self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)/(3[0-2]|[12]?\d)$') ||
-                              self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
+                              self.lowerAscii().matches(r'^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
                               !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
                             message: >-
                               spec.externalService.loadBalancerSourceRanges has an invalid range; use a value such as
@@ -2840,7 +2840,7 @@ spec:
                                   # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the number of groups around "::".
                                   - rule: >-
                                       self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)$') ||
-                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)$') &&
+                                      self.lowerAscii().matches(r'^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)$') &&
                                       !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
                                     message: >-
                                       spec.tls.client.certManager.ipAddresses has an invalid IP address; use a value
@@ -3281,7 +3281,7 @@ spec:
                                   # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the number of groups around "::".
                                   - rule: >-
                                       self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)/(3[0-2]|[12]?\d)$') ||
-                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
+                                      self.lowerAscii().matches(r'^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
                                       !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
                                     message: spec.networkPolicy.clients has an invalid cidr; use a value such as 192.0.2.0/24
                               except:
@@ -3382,7 +3382,7 @@ spec:
                                   # Kubernetes 1.30 has neither isIP nor isCIDR. The last line limits the number of groups around "::".
                                   - rule: >-
                                       self.matches(r'^((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)/(3[0-2]|[12]?\d)$') ||
-                                      self.matches(r'(?i)^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
+                                      self.lowerAscii().matches(r'^([\da-f]{1,4}(:[\da-f]{1,4}){5}:([\da-f]{1,4}:[\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d))|([\da-f]{1,4}(:[\da-f]{1,4})*)?::(([\da-f]{1,4}:)*([\da-f]{1,4}|((25[0-5]|(2[0-4]|1\d|[1-9]?)\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9]?)\d)))?)/(12[0-8]|(1[01]|[1-9]?)\d)$') &&
                                       !(self.contains('::') && self.matches(r'^:*([^:]+:+){6}([^:]+:+[^:/]|\d+\.)'))
                                     message: spec.networkPolicy.metrics has an invalid cidr; use a value such as 192.0.2.0/24
                               except:

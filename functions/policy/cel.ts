@@ -1,4 +1,7 @@
-/** Evaluates the CEL expressions from `limits.ts` and from the schemas as the API server does. */
+/**
+ * Evaluates the CEL expressions from `limits.ts` and from the schemas as the API server does. They must avoid what the
+ * library does differently: its patterns are JavaScript's, which have no `(?i)`, and its `timestamp()` is laxer.
+ */
 import { Environment } from '@marcbachmann/cel-js';
 import { compare, quantityToNumber } from '../../api/util/quantity.ts';
 
@@ -9,13 +12,6 @@ class Quantity {
     this.text = text;
   }
 }
-
-/** The library's `timestamp()` rejects long fractions, and accepts 30 February and 24:00. */
-const strictTimestamp = (text: string): Date => {
-  const local = text.slice(0, 'YYYY-MM-DDThh:mm:ss'.length);
-  if (!new Date(`${local}Z`).toISOString().startsWith(local)) throw new RangeError(`${text} does not exist`);
-  return new Date(text);
-};
 
 const environment = new Environment({
   unlistedVariablesAreDyn: true,
@@ -28,17 +24,10 @@ const environment = new Environment({
   .registerFunction('Quantity.compareTo(Quantity): int', (a: Quantity, b: Quantity) => BigInt(compare(a.text, b.text)))
   .registerFunction('isQuantity(string): bool', (text: string) => quantityToNumber(text) !== undefined)
   .registerFunction('list.sum(): int', (items: bigint[]) => items.reduce((sum, item) => sum + item, 0n))
-  .registerFunction('strictTimestamp(string): google.protobuf.Timestamp', strictTimestamp)
   .registerFunction('string.replace(string, string): string', (text: string, from: string, to: string) =>
     text.replaceAll(from, () => to),
   );
 
 export type Expression = (variables: { readonly [name: string]: unknown }) => unknown;
 
-export const parse = (cel: string): Expression =>
-  environment.parse(
-    cel
-      .replaceAll('timestamp(', 'strictTimestamp(')
-      // JavaScript has no flags within a pattern.
-      .replaceAll(".matches(r'(?i)", ".lowerAscii().matches(r'"),
-  );
+export const parse = (cel: string): Expression => environment.parse(cel);

@@ -182,9 +182,15 @@ describe('EtcdRestore', () => {
 
   it('accepts a time with a space for its T, and says what a time must look like', async () => {
     const at = (time: string) => create('EtcdRestore', { ...spec, source: { archive: { time } } });
-    for (const time of ['2026-12-24 09:14:00Z', '2026-12-24 09:14:00.123456+02:00', '2028-02-29t09:14:00z'])
+    for (const time of ['2026-12-24 09:14:00Z', '2026-12-24 09:14:00.123456789+02:00', '2028-02-29t09:14:00z'])
       assertAccepted(await at(time));
-    for (const time of ['2026-12-24 09:14:00', '2026-12-24', '2027-02-29 09:14:00Z', '2026-12-24T24:00:00Z', '5m'])
+    const days = ['2027-02-29', '2026-04-31', '2026-13-01', '2026-12-00', '0000-12-24'].map(
+      (day) => `${day} 09:14:00Z`,
+    );
+    const hours = ['09:14:00', '24:00:00Z', '09:60:00Z', '09:14:60Z', '09:14:00+25:00'].map(
+      (hour) => `2026-12-24T${hour}`,
+    );
+    for (const time of [...days, ...hours, '2026-12-24', '5m'])
       assertRejected(await at(time), /archive\.time must be an existing date and time with its zone/);
   });
 
