@@ -5,10 +5,10 @@
 import type { Container, Service } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdPolicyPatch, EtcdPolicyPatchTarget } from '../../api/generated/etcdpolicy.gen.ts';
-import { CONTAINER, GROUP, LABELS } from '../../api/names.ts';
+import { LABELS } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Refusal } from '../composing/accepted.ts';
-import { annotationsOf, asRecord, clusterAsWritten, getPolicyResult, isBlockedByPolicy } from '../composing/cluster.ts';
+import { asRecord, clusterAsWritten, getPolicyResult, isBlockedByPolicy } from '../composing/cluster.ts';
 import { hasFinishedBootstrap, observedQuorum } from '../composing/cluster-state.ts';
 import { EXTERNAL_SERVICE_KEY } from '../composing/external-access.ts';
 import type { Compose, Resource, RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
@@ -21,6 +21,7 @@ import { unchangedService } from '../network/external-service.ts';
 import { respondBlocked, respondRefused } from '../status/compose.ts';
 import type { PolicyContribution } from './effective.ts';
 import { patchHelperPods } from './helper-patches.ts';
+import { etcdContainer, operatorKeys, templateOf, withOwnFields, withoutOwnFields } from './own-fields.ts';
 import { applyPolicyPatch, type PatchResult, type ProtectedFields } from './patches.ts';
 import { clientTargets, serviceDefect } from './service-patches.ts';
 
@@ -116,25 +117,6 @@ const ALWAYS_PROTECTED: ProtectedFields<object> = {
   },
 };
 
-/** The operator's own labels or annotations, which identify its objects and their desired state. */
-const operatorKeys = (labels: unknown): object =>
-  Object.fromEntries(Object.entries(asRecord(labels)).filter(([key]) => key.startsWith(`${GROUP}/`)));
-
-const templateOf = (object: object): Partial<NonNullable<EtcdMember['spec']['template']['spec']>> =>
-  asRecord(asRecord(asRecord(asRecord(object).spec).template).spec);
-
-const etcdContainer = (object: object): Partial<Container> =>
-  asRecord((templateOf(object).containers ?? []).find(({ name }) => name === CONTAINER));
-
-const withEtcdEnv = (member: EtcdMember, env: Container['env']): EtcdMember => {
-  const { template } = member.spec;
-  const containers = template.spec.containers.map((container) => {
-    const { env: _, ...others } = container;
-    return container.name === CONTAINER ? { ...others, ...omitUndefined({ env }) } : container;
-  });
-  return { ...member, spec: { ...member.spec, template: { ...template, spec: { ...template.spec, containers } } } };
-};
-
 type OverrideResult = { readonly resource: Resource; readonly problem?: string };
 
 /** Why a patched object cannot work. */
@@ -148,17 +130,7 @@ const applyOverrides = (
   const rendered = resource.resource;
   const kind = asRecord(rendered).kind;
   if (rendered === undefined || typeof kind !== 'string' || !Object.hasOwn(PROTECTED, kind)) return { resource };
-  const annotations = annotationsOf(rendered);
-  // The operator's annotations are hidden from patches, so one that replaces all annotations does not remove them.
-  const own = operatorKeys(annotations);
-  let object = withAnnotations(
-    rendered,
-    Object.fromEntries(Object.entries(annotations).filter(([key]) => !Object.hasOwn(own, key))),
-  );
-  // So are its variables. Patches always find an empty list, whether or not the user has requested a restart.
-  const { name: container, env: ownEnv = [] } = etcdContainer(rendered);
-  const hasEtcd = container !== undefined;
-  if (hasEtcd) object = withEtcdEnv(object as EtcdMember, []);
+  let object = withoutOwnFields(rendered);
   const protectedFields = { ...ALWAYS_PROTECTED, ...PROTECTED[kind as keyof typeof PROTECTED] };
   const describe = (policy: string, problem: string): string =>
     `EtcdPolicy ${policy}, patch of ${kind}: ${problem}; correct the policy.`;
@@ -175,25 +147,13 @@ const applyOverrides = (
     }
   }
   if (defect !== undefined) return { resource, problem: defect };
-  if (hasEtcd) {
-    const env = [ownEnv, etcdContainer(object).env ?? []].flat();
-    object = withEtcdEnv(object as EtcdMember, env.length === 0 ? undefined : env);
-  }
+  object = withOwnFields(object, rendered);
   if (kind === 'EtcdMember') {
     const result = patchHelperPods(object as EtcdMember, contributions);
     if (result.problem !== undefined) return { resource, problem: result.problem };
     object = result.object;
   }
-  const others = annotationsOf(object);
-  return { resource: { ...resource, resource: withAnnotations(object, { ...others, ...own }) } };
-};
-
-const withAnnotations = (object: object, annotations: object): object => {
-  const { annotations: _, ...metadata } = asRecord(asRecord(object).metadata);
-  return {
-    ...object,
-    metadata: { ...metadata, ...(Object.keys(annotations).length === 0 ? {} : { annotations }) },
-  };
+  return { resource: { ...resource, resource: object } };
 };
 
 /**
