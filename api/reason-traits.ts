@@ -204,7 +204,7 @@ const TRAITS = {
   // Problems in etcd
   EtcdRefused: [],
   OptionsRefused: ['memberProblem'],
-  VersionUnsupported: ['memberProblem'],
+  VersionUnsupported: ['memberProblem', 'clusterWide'],
   OutOfMemory: ['memberProblem', 'restoreFailure'],
   VolumeEmpty: ['memberProblem', 'dataLost'],
   VolumeFull: ['memberProblem', 'restoreFailure', 'endsRestore', 'stallsBootstrap'],

@@ -235,7 +235,7 @@ export const REASONS = {
     'etcd rejected a request from the operator or did not confirm it in time. The operator will retry. See the message for details.',
   OptionsRefused: 'etcd does not accept these options. Correct spec.options or spec.extraArgs.',
   VersionUnsupported:
-    'This etcd version is older than the data, or is not supported by the operator. Set spec.version as described in the message.',
+    'This etcd version is older than the data, is not supported by the operator, or is not the one in the image. Correct spec.version or the image as described in the message.',
   OutOfMemory: 'etcd was OOM-killed. Increase resources.limits.memory in the spec.',
   VolumeEmpty:
     'The member had already joined but its volume is empty, so etcd is not started. The operator replaces the member as long as the others have quorum.',

@@ -51,7 +51,7 @@ type ContainerExit = FakeExit & { readonly reason?: string };
 /** Either etcd exits immediately, or the kubelet cannot create its container and tries again every ten seconds. */
 export type StartFailure = { readonly exit?: ContainerExit; readonly waiting?: ContainerStateWaiting };
 
-/** `sidecar` keeps the Pod unready although etcd runs. An image check finds `version` instead of that of the tag. */
+/** `sidecar` keeps the Pod unready although etcd runs. The image runs `version` instead of that of its tag. */
 export type PodFailure = StartFailure & {
   readonly unschedulable?: true;
   readonly sidecar?: true;
@@ -436,7 +436,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     record.process = options.etcdOf(pod).start({
       configFile: config,
       disk: record.disk,
-      version: versionOf(image),
+      version: judged?.version ?? versionOf(image),
       clientURL: `${/^listen-client-urls: "https:/m.test(config) ? 'https' : 'http'}://${record.ip}:${PORTS.client}`,
       metricsURL: `http://${record.ip}:${PORTS.metrics}`,
     });

@@ -25,6 +25,7 @@ import { failedChange, failingMembers } from './failed-settings.ts';
 import { mayGetNewNode } from './planned.ts';
 import { byUrgency, type Cause, findQuestion, type StatusInput, summarizeProblems } from './status-input.ts';
 import { evaluateProgress, type Progress } from './waiting.ts';
+import { wrongVersionWarning } from './wrong-version.ts';
 
 type State = StatusInput & Progress;
 
@@ -174,6 +175,8 @@ const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefine
       message: `PodDisruptionBudget ${s.observed.cluster} was not created for this cluster, so a drain may evict a majority of the members at once: delete it and recreate it under another name`,
     };
   }
+  const wrongVersion = wrongVersionWarning(s);
+  if (wrongVersion !== undefined) return { reason: 'VersionUnsupported', message: wrongVersion };
   const history = historyWarning(s);
   return history === undefined ? undefined : { reason: 'HistoryGrowing', message: history };
 };
