@@ -1,15 +1,17 @@
 /** `kubectl etcd drill` on the local cluster: what it reports, and that it leaves nothing behind. */
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
-import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import { parse } from 'yaml';
+import type { EtcdCluster, EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { DrillReport } from '../../kubectl/commands/drill/report.ts';
 import { hostAddress } from '../cluster/layout.ts';
 import { restrict, unrestrict } from '../cluster/restricted/profile.ts';
 import { poolAffinity, pullSecretName, restrictedNamespace, tolerations } from '../cluster/restricted/settings.ts';
 import { faultProxy } from '../contract/s3-fault-proxy.ts';
 import { ensureBucket } from '../e2e/bucket.ts';
+import { admitOnlyDigests } from '../e2e/digests-only.ts';
 import { SLOW } from '../e2e/disaster.ts';
 import { etcdCluster } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
@@ -59,10 +61,13 @@ const assertPassed = ({ failures, report, stored }: Awaited<ReturnType<typeof dr
 };
 
 test(
-  'passes with TLS and authentication',
-  inNamespace('drill', async (ns, t) =>
-    assertPassed(await drill(ns, t, { tls: { managed: true }, auth: { enabled: true } })),
-  ),
+  "passes with the README's manifest in a namespace that admits only images with a digest",
+  inNamespace('drill', async (ns, t) => {
+    const readme = await readFile(join(import.meta.dirname, '../../README.md'), 'utf8');
+    const { spec }: EtcdCluster = parse(/^```yaml\n(.*?)^```/ms.exec(readme)?.[1] ?? '');
+    await admitOnlyDigests(ns, t, spec.version);
+    assertPassed(await drill(ns, t, { ...spec, backup: { ...spec.backup, destination: { s3: bucket.location } } }));
+  }),
 );
 
 describe('fails with the cause', { concurrency: true }, () => {

@@ -228,6 +228,15 @@ export async function importImages(node: NodeName, archives: readonly string[]):
   }
 }
 
+/** Makes a loaded image available by its digest too, as if the node had pulled it, and returns that digest. */
+export async function addDigestName(node: NodeName, image: string): Promise<string> {
+  const images = ['ctr', '-a', containerdSocket(node), '-n', 'k8s.io', 'images'];
+  const [digest] = /sha256:\w+/.exec(await run([...images, 'list', `name==${image}`])) ?? [];
+  if (digest === undefined) throw new Error(`Node ${node} does not have the image ${image}.`);
+  await run([...images, 'tag', '--force', image, image.replace(/:[^:]+$/, `@${digest}`)]);
+  return digest;
+}
+
 /** Kills the kubelet and container runtime. The node becomes NotReady, but its Pods keep running. */
 export async function haltNodePrograms(node: NodeName): Promise<void> {
   const init = await requireInit(node);
