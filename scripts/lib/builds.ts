@@ -10,7 +10,7 @@ import { download, type Published } from './downloads.ts';
 import { withLock } from './lock.ts';
 import { digest, ensureModule, graphDirectory, type ModuleGraph, minimumGo } from './modules.ts';
 import { type Progress, secondsSince, toStderr } from './progress.ts';
-import { helmVersions, kubernetesVersions, versions } from './versions.ts';
+import { helmVersions, kubernetesVersions, testedCrossplane, versions } from './versions.ts';
 
 /** One cache directory: the binaries of one version of a project, and assets copied from its module. */
 export type GoBuild = {
@@ -67,28 +67,15 @@ const minioTag = versions.minio.replace(/^(\d+)\.(\d+)\.(\d+)\.(\d+)\.(\d+)\.(\d
 const minioFile = `https://github.com/minio/minio/releases/download/${minioTag}/minio.linux-${architecture}.${minioTag}`;
 
 const argocdModule = 'github.com/argoproj/argo-cd/v3';
+const goTemplatingModule = 'github.com/crossplane-contrib/function-go-templating';
+
+/** The toolchain for modules that `minimumGo` cannot build. */
+const newerGo = 'go1.27.3';
 
 export const builds = {
   pause: { name: 'pause', version: '1', graph: { name: 'pause', modules: [] }, programs: { pause: './pause' } },
   kubernetes: kubernetesBuild(versions.kubernetes),
-  crossplane: {
-    name: 'crossplane',
-    version: versions.crossplane,
-    graph: clusterGraph,
-    programs: { 'crossplane-core': 'github.com/crossplane/crossplane/v2/cmd/crossplane' },
-    assets: {
-      chart: { module: 'github.com/crossplane/crossplane/v2', folder: 'cluster/charts/crossplane' },
-      crds: { module: 'github.com/crossplane/crossplane/v2', folder: 'cluster/crds' },
-      webhookconfigurations: { module: 'github.com/crossplane/crossplane/v2', folder: 'cluster/webhookconfigurations' },
-    },
-    ldflags: crossplaneVersionFlag(versions.crossplane),
-    published: [
-      publishedAt(
-        `https://releases.crossplane.io/stable/v${versions.crossplane}/bin/linux_${architecture}/crossplane`,
-        'crossplane-core',
-      ),
-    ],
-  },
+  crossplane: crossplaneBuild(testedCrossplane()),
   crossplaneCli: {
     name: 'crossplane-cli',
     version: versions.crossplaneCli,
@@ -101,6 +88,22 @@ export const builds = {
         'crossplane',
       ),
     ],
+  },
+  goTemplating: {
+    name: 'function-go-templating',
+    version: versions.goTemplating,
+    graph: {
+      name: 'function-go-templating',
+      modules: [
+        `${goTemplatingModule}@v${versions.goTemplating}`,
+        // The next patch release of two libraries, because not every module proxy has the ones that it names.
+        'github.com/crossplane/crossplane-runtime/v2@v2.4.3',
+        'github.com/crossplane/crossplane/apis/v2@v2.4.3',
+      ],
+      toolchain: newerGo,
+    },
+    programs: { 'function-go-templating': goTemplatingModule },
+    assets: { package: { module: goTemplatingModule, folder: 'package' } },
   },
   helm: helmBuild(versions.helm),
   coredns: {
@@ -173,7 +176,7 @@ export const builds = {
       name: 'argocd',
       modules: [`${argocdModule}@v${versions.argocd}`],
       replacedAsIn: `${argocdModule}@v${versions.argocd}`,
-      toolchain: 'go1.27.3',
+      toolchain: newerGo,
     },
     programs: { argocd: './argocd' },
     assets: {
@@ -206,6 +209,29 @@ export function kubernetesBuild(version: string): GoBuild {
       publishedAt(`https://dl.k8s.io/release/v${version}/bin/linux/${architecture}/${program}`, program),
     ),
     conda: ['kubernetes-server', 'kubernetes-node', 'kubernetes-client'],
+  };
+}
+
+function crossplaneBuild(version: string): GoBuild {
+  const modules = ['v2', 'apis/v2'].map((path) => `github.com/crossplane/crossplane/${path}@v${version}`);
+  return {
+    name: 'crossplane',
+    version,
+    graph:
+      version === versions.crossplane ? clusterGraph : { name: `crossplane-${version}`, modules, toolchain: newerGo },
+    programs: { 'crossplane-core': 'github.com/crossplane/crossplane/v2/cmd/crossplane' },
+    assets: {
+      chart: { module: 'github.com/crossplane/crossplane/v2', folder: 'cluster/charts/crossplane' },
+      crds: { module: 'github.com/crossplane/crossplane/v2', folder: 'cluster/crds' },
+      webhookconfigurations: { module: 'github.com/crossplane/crossplane/v2', folder: 'cluster/webhookconfigurations' },
+    },
+    ldflags: crossplaneVersionFlag(version),
+    published: [
+      publishedAt(
+        `https://releases.crossplane.io/stable/v${version}/bin/linux_${architecture}/crossplane`,
+        'crossplane-core',
+      ),
+    ],
   };
 }
 

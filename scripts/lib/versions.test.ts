@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MIN_VERSIONS, minorOf } from '../../kubectl/commands/version/model.ts';
-import { kubernetesVersions, oldestKubernetes, requestedKubernetes, resolveKubernetes } from './versions.ts';
+import {
+  kubernetesVersions,
+  oldestKubernetes,
+  requestedKubernetes,
+  resolveKubernetes,
+  testedCrossplane,
+  versions,
+} from './versions.ts';
 
 test('a minor version of Kubernetes resolves to the tested patch release, and a full version to itself', () => {
   assert.deepEqual(['1.30', 'v1.30', '1.30.14', 'v1.36.0'].map(resolveKubernetes), [
@@ -19,6 +26,12 @@ test('an unset or empty ETCD_OPERATOR_KUBERNETES requests no version', () => {
   assert.equal(requestedKubernetes({}), undefined);
   assert.equal(requestedKubernetes({ ETCD_OPERATOR_KUBERNETES: '' }), undefined);
   assert.equal(requestedKubernetes({ ETCD_OPERATOR_KUBERNETES: '1.30' }), oldestKubernetes);
+});
+
+test('ETCD_OPERATOR_CROSSPLANE names a full version, or leaves the default', () => {
+  const tested = (text: string): string => testedCrossplane({ ETCD_OPERATOR_CROSSPLANE: text });
+  assert.deepEqual(['', '2.4.3', 'v2.4.3'].map(tested), [versions.crossplane, '2.4.3', '2.4.3']);
+  assert.throws(() => tested('2.4'), /is not a Crossplane version/);
 });
 
 test('tests run every minor version of Kubernetes from the oldest supported one on', () => {

@@ -7,6 +7,8 @@ export const versions = {
   etcd: '3.6.16',
   crossplane: '2.4.0',
   crossplaneCli: '2.5.0',
+  /** The composition function of the example in `examples/platform`. */
+  goTemplating: '0.13.3',
   /** The version that the Crossplane CLI imports, so that Go compiles it only once. */
   helm: '3.20.2',
   coredns: '1.14.7',
@@ -52,6 +54,13 @@ export function resolveKubernetes(text: string): string {
 export function requestedKubernetes(env: NodeJS.ProcessEnv = process.env): string | undefined {
   const text = env.ETCD_OPERATOR_KUBERNETES;
   return text === undefined || text === '' ? undefined : resolveKubernetes(text);
+}
+
+/** The Crossplane version that the tests run: the one that `ETCD_OPERATOR_CROSSPLANE` names, or else the default. */
+export function testedCrossplane(env: NodeJS.ProcessEnv = process.env): string {
+  const version = env.ETCD_OPERATOR_CROSSPLANE?.replace(/^v/, '') || versions.crossplane;
+  if (/^2\.\d+\.\d+$/.test(version)) return version;
+  throw new Error(`"${version}" is not a Crossplane version; use the form ${versions.crossplane}.`);
 }
 
 /** The etcd versions whose images are on every node: the newest patch of each minor version between which tests upgrade. */

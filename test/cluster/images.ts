@@ -24,7 +24,7 @@ export const etcdImageName = (version: string): string => `quay.io/coreos/etcd:v
 export const corednsImage = `registry.k8s.io/coredns/coredns:v${versions.coredns}`;
 export const crossplaneImage = {
   repository: 'xpkg.crossplane.io/crossplane/crossplane',
-  tag: `v${versions.crossplane}`,
+  tag: `v${builds.crossplane.version}`,
 } as const;
 export const certManagerImage = `quay.io/jetstack/cert-manager-controller:v${versions.certManager}`;
 export const s3Image = `docker.io/versity/versitygw:v${versions.versitygw}`;
@@ -82,7 +82,7 @@ const busybox: ClusterImage = {
 };
 
 const crossplane: ClusterImage = {
-  name: `crossplane-${versions.crossplane}`,
+  name: `crossplane-${builds.crossplane.version}`,
   builds: [builds.crossplane],
   content: async () => {
     const directory = buildDirectory(builds.crossplane);
@@ -125,6 +125,14 @@ export const s3Server: ClusterImage = ofOneProgram(
   builds.versitygw,
   '/usr/local/bin/versitygw',
   '1000',
+);
+
+export const goTemplating: ClusterImage = ofOneProgram(
+  `function-go-templating-${versions.goTemplating}`,
+  `xpkg.crossplane.io/crossplane-contrib/function-go-templating:v${versions.goTemplating}`,
+  builds.goTemplating,
+  '/function-go-templating',
+  '65532',
 );
 
 /**
