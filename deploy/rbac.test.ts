@@ -3,7 +3,7 @@ import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { ClusterRole, PolicyRule, Role } from 'kubernetes-types/rbac/v1.js';
-import { parseAllDocuments } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { MAX_SHARDS, shardLeaseName } from '../api/shards.ts';
 import { resources } from '../runtime/ports/kube.ts';
 import { root } from '../scripts/release/bundle.ts';
@@ -127,4 +127,12 @@ test('no role can exec into Pods or use wildcards, and only the controller has a
       assert.ok(![...names, ...verbs, ...apiGroups].includes('*'), String(names));
     }
   }
+});
+
+test("Crossplane may compose, for a platform's own kind, every kind that users write in a namespace", async () => {
+  const role: ClusterRole = parse(await readFile(join(root, 'deploy/crossplane/rbac.yaml'), 'utf8'));
+  const verbs = granted(role.rules ?? []);
+  const kinds = ['users', 'snapshots', 'snapshotschedules', 'restores', 'defrags', 'defragpolicies'];
+  for (const kind of kinds)
+    assert.deepEqual(verbs[`etcd${kind}`], ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'], kind);
 });

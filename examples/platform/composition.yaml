@@ -1,0 +1,100 @@
+# Turns an App into a Deployment and, if it has spec.etcd, an EtcdCluster and an EtcdUser. Fill in your bucket. Each
+# team's namespace needs the Secret s3 with credentials for it.
+apiVersion: apiextensions.crossplane.io/v1
+kind: Composition
+metadata:
+  name: app
+spec:
+  compositeTypeRef: {apiVersion: platform.example.org/v1alpha1, kind: App}
+  mode: Pipeline
+  pipeline:
+    - step: render
+      functionRef: {name: function-go-templating}
+      input:
+        apiVersion: gotemplating.fn.crossplane.io/v1beta1
+        kind: GoTemplate
+        source: Inline
+        inline:
+          # Every value from the App passes through toJson, so that a team cannot inject YAML.
+          template: |
+            {{- $app := .observed.composite.resource }}
+            {{- $name := $app.metadata.name }}
+            {{- $observed := .observed.resources | default dict }}
+            {{- $secret := printf "%s-etcd" $name }}
+            {{- $stalled := dict "Status" "False" "Reason" "NoCluster" "Message" "" }}
+            {{- with $app.spec.etcd }}
+            {{- $stalled = getResourceCondition "Stalled" $observed.cluster }}
+            ---
+            apiVersion: etcd-operator.cozystack.io/v1alpha2
+            kind: EtcdCluster
+            metadata:
+              # A cluster finds its retained volumes and its backups by its name, so Crossplane must not generate one.
+              name: {{ toJson $name }}
+              annotations:
+                {{ setResourceNameAnnotation "cluster" }}
+                gotemplating.fn.crossplane.io/ready: "{{ (getResourceCondition "Ready" $observed.cluster).Status }}"
+            spec:
+              version: {{ toJson .version }}
+              storage: {size: {{ toJson .size }}}
+              tls: {managed: true}
+              auth: {enabled: true}
+              options: {autoCompactionRetention: 1h}
+              backup:
+                continuous: {}
+                ifExists: Restore
+                destination:
+                  s3: {endpoint: https://s3.example.org, bucket: etcd, credentialsSecretRef: {name: s3}}
+            ---
+            apiVersion: etcd-operator.cozystack.io/v1alpha2
+            kind: EtcdUser
+            metadata:
+              name: {{ toJson $name }}
+              annotations:
+                {{ setResourceNameAnnotation "user" }}
+                gotemplating.fn.crossplane.io/ready: "{{ (getResourceCondition "Ready" $observed.user).Status }}"
+            spec:
+              clusterRef: {name: {{ toJson $name }}}
+              login: Certificate
+              permissions:
+                - {prefix: {{ printf "/%s/" $name | toJson }}, access: ReadWrite}
+            {{- end }}
+            ---
+            apiVersion: apps/v1
+            kind: Deployment
+            metadata:
+              name: {{ toJson $name }}
+              annotations:
+                {{ setResourceNameAnnotation "application" }}
+                gotemplating.fn.crossplane.io/ready: "{{ (getResourceCondition "Available" $observed.application).Status }}"
+            spec:
+              selector:
+                matchLabels: {platform.example.org/app: {{ toJson $name }}}
+              template:
+                metadata:
+                  labels: {platform.example.org/app: {{ toJson $name }}}
+                spec:
+                  automountServiceAccountToken: false
+                  securityContext: {runAsNonRoot: true, runAsUser: 65532, seccompProfile: {type: RuntimeDefault}}
+                  containers:
+                    - name: app
+                      image: {{ toJson $app.spec.image }}
+                      command: {{ $app.spec.command | default list | toJson }}
+                      securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+                      {{- if $app.spec.etcd }}
+                      env:
+                        - {name: ETCDCTL_ENDPOINTS, valueFrom: {secretKeyRef: {name: {{ toJson $secret }}, key: endpoints}}}
+                        - {name: ETCDCTL_CACERT, value: /etcd/ca.crt}
+                        - {name: ETCDCTL_CERT, value: /etcd/tls.crt}
+                        - {name: ETCDCTL_KEY, value: /etcd/tls.key}
+                      volumeMounts: [{name: etcd, mountPath: /etcd}]
+                  volumes: [{name: etcd, secret: {secretName: {{ toJson $secret }}}}]
+                      {{- end }}
+            ---
+            # This condition tells the team why a change has failed.
+            apiVersion: meta.gotemplating.fn.crossplane.io/v1alpha1
+            kind: ClaimConditions
+            conditions:
+              - type: Stalled
+                status: {{ toJson $stalled.Status }}
+                reason: {{ $stalled.Reason | default "NotReported" | toJson }}
+                message: {{ toJson $stalled.Message }}
