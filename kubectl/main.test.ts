@@ -100,6 +100,11 @@ describe('kubectl-etcd', () => {
     }
   });
 
+  it('names a page by its URL on standard error too', async () => {
+    await writeFile(join(directory, 'values.yaml'), 'runtimeClassName: gvisor\n');
+    assert.match((await run('convert --release a -f values.yaml')).err, /see https:\S+\/docs\/guides\/converting\.md/);
+  });
+
   it('retries while the API server is busy, but not forever', async () => {
     const busy = { plural: 'etcdclusters', status: 429, message: 'storage is (re)initializing', retryAfterSeconds: 0 };
     const brief = fake.inject.fault({ ...busy, times: 3 });

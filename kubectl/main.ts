@@ -37,7 +37,7 @@ stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit(0);
 });
 
-const printError = (text: string): void => void stderr.write(`${text}\n`);
+const printError = (text: string): void => void stderr.write(`${withDocURLs(text)}\n`);
 
 const pause = (ms: number): Promise<void> =>
   new Promise((resolve) => {
@@ -121,7 +121,7 @@ const hint = (error: unknown): string => {
 
 /** Sanitizes the message, which may quote a server's response. */
 const errorMessage = (error: unknown): string =>
-  withDocURLs(plainText(error instanceof Error ? error.message : String(error), 2_000));
+  plainText(error instanceof Error ? error.message : String(error), 2_000);
 
 /** The first argument that `kubectl_complete-etcd` passes to this binary. */
 const COMPLETE = '__complete';

@@ -52,7 +52,7 @@ test('every page is reachable from the README', () => {
 
 test('every documentation path that the source mentions exists, with its heading', async () => {
   const broken: string[] = [];
-  const sources = glob('{api,compositions,deploy,examples,functions,kubectl,runtime,xrds}/**/*.{ts,yaml,txt,lua}', {
+  const sources = glob('{api,compositions,deploy,examples,functions,kubectl,runtime,xrds}/**/*.{ts,yaml,txt,lua,sh}', {
     cwd: root,
   });
   for await (const file of sources) {
@@ -62,6 +62,17 @@ test('every documentation path that the source mentions exists, with its heading
     }
   }
   assert.deepEqual(broken, []);
+});
+
+test('messages and field descriptions name a page by its URL, because their readers have no checkout', async () => {
+  const bare: string[] = [];
+  // The plugin turns paths into URLs when it prints them.
+  for await (const file of glob('{api,deploy,functions,runtime,xrds}/**/*.{ts,yaml,txt,sh}', { cwd: root })) {
+    if (/\.(test|fixture)\.ts$/.test(file)) continue;
+    const lines = (await read(file)).split('\n').filter((line) => !/^\s*(\/\/|\/?\*|#)/.test(line));
+    bare.push(...lines.filter((line) => /(?<![/}])\bdocs\/[\w/-]+\.md/.test(line)).map((line) => `${file}: ${line}`));
+  }
+  assert.deepEqual(bare, []);
 });
 
 test('the page about the installation names the versions that the tests run', async () => {

@@ -3,6 +3,8 @@
  * interface, so nothing outside its Pod can reach it.
  */
 
+import { DOCS_BASE_URL } from '../../../api/docs.ts';
+
 export const PRIVATE_CLIENT = 'http://127.0.0.1:2379';
 const PRIVATE_PEER = 'http://127.0.0.1:2380';
 
@@ -54,6 +56,7 @@ export const agentTokenOption = (work: string): string =>
 export const missingProgram = (message: string): string | undefined => {
   const program = /(\/usr\/local\/bin\/etcd(?:utl)?)\W[^\n]{0,80}(?:no such file|not found)/i.exec(message)?.[1];
   return (
-    program && `the etcd image lacks ${program}; use an image that has it (docs/guides/configuring-etcd.md#images)`
+    program &&
+    `the etcd image lacks ${program}; use an image that has it: ${DOCS_BASE_URL}docs/guides/configuring-etcd.md#images`
   );
 };
