@@ -308,6 +308,10 @@ export interface EtcdSnapshotArtifact {
    */
   sizeBytes?: number;
   /**
+   * The same for display, such as 20.2KiB.
+   */
+  size?: string;
+  /**
    * Checksum of the stored object, as sha256:<hex>.
    */
   checksum?: string;

@@ -21,9 +21,10 @@ spec:
         - {name: Cluster, type: string, jsonPath: .spec.clusterRef.name}
         - {name: Phase, type: string, jsonPath: .status.phase}
         - {name: Revision, type: string, jsonPath: .status.revision, description: The snapshot contains everything up to this revision.}
-        - {name: Size, type: integer, jsonPath: .status.artifact.sizeBytes, description: Size of the stored database in bytes.}
+        - {name: Size, type: string, jsonPath: .status.artifact.size, description: Size of the stored database.}
         - {name: Proven, type: string, jsonPath: '.status.conditions[?(@.type=="Proven")].status', description: Whether the last restore test passed.}
         - {name: Reason, type: string, priority: 1, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+        - {name: Bytes, type: integer, priority: 1, jsonPath: .status.artifact.sizeBytes}
         - {name: Last Proof, type: date, priority: 1, jsonPath: .status.proof.time}
         - {name: URI, type: string, priority: 1, jsonPath: .status.artifact.uri}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
@@ -203,6 +204,7 @@ spec:
                   properties:
                     uri: {type: string, description: 'URI of the snapshot: s3://bucket/key or pvc://claim/path.'}
                     sizeBytes: {type: integer, format: int64, description: Size in bytes.}
+                    size: {type: string, description: 'The same for display, such as 20.2KiB.'}
                     checksum: {type: string, description: 'Checksum of the stored object, as sha256:<hex>.'}
                     encryptionKeyID: {type: string, description: ID of the encryption key. Unset if the snapshot is not encrypted.}
                 revision: {type: string, description: 'Revision up to which the snapshot is complete, in decimal.'}

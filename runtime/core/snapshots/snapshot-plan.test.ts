@@ -122,7 +122,7 @@ describe('an EtcdSnapshot', () => {
         phase: 'Complete',
         startTime: '2026-11-30T12:00:00.000Z',
         agentImage: 'agent:1',
-        artifact: { uri: 's3://b/k.db', sizeBytes: 20512, checksum: `sha256:${'a'.repeat(64)}` },
+        artifact: { uri: 's3://b/k.db', sizeBytes: 20512, size: '20KiB', checksum: `sha256:${'a'.repeat(64)}` },
         revision: '42',
         etcdVersion: '3.6.16',
         clusterID: 'cdf818194e3a8c32',

@@ -6,6 +6,7 @@
 
 import type { EtcdSnapshotSpec, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { formatBytes } from '../../../api/util/bytes.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { plainText } from '../../../api/util/plain-text.ts';
@@ -206,6 +207,8 @@ const complete = (
         artifact: {
           uri,
           sizeBytes: Number(manifest.sizeBytes),
+          // A space would shift the columns of kubectl's output for awk.
+          size: formatBytes(Number(manifest.sizeBytes)).replace(' ', ''),
           checksum: `sha256:${manifest.sha256}`,
           ...(manifest.encryption === undefined ? {} : { encryptionKeyID: manifest.encryption.keyID }),
         },
