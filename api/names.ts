@@ -292,6 +292,10 @@ export const managedCASecretName: typeof managedCAName = (cluster, role) => `${m
 /** Name of the Secret with the root password, if the spec names none. */
 export const generatedRootSecretName = (cluster: string): string => `${cluster}-generated-root`;
 
+/** The Pod that searches a store for backups. Each store has its own, because a Pod has only one workload identity. */
+export const searchPodName = (cluster: string, isSecond: boolean): string =>
+  withNameSuffix(cluster, isSecond ? '-backup-search-2' : '-backup-search');
+
 /** The credentials that the controller copies into its own Secrets. See {@link inUseSecretName}. */
 export type InUsePurpose = CertificatePurpose | 'root' | 'store' | 'jwt';
 

@@ -251,7 +251,7 @@ export const REASONS = {
   MemoryLow:
     "The database is larger than the member's memory request or limit. Raise it to about twice the size of the database, which usually needs no restart.",
   SpaceLow:
-    'The database is close to its quota, at which etcd rejects writes, or to the capacity of its volume. Delete keys, enable compaction (options.autoCompactionRetention), or raise the limit named in the message: options.quotaBackendBytes or storage.size. With storage.growUpTo, the operator raises both up to that size.',
+    'The database is close to its quota, at which etcd rejects writes, or to the capacity of its volume. Defragment it if most of it is free space. Otherwise delete keys, enable compaction (options.autoCompactionRetention), or raise the limit named in the message: options.quotaBackendBytes or storage.size. With storage.growUpTo, the operator raises both up to that size.',
   HistoryGrowing:
     'Old revisions are filling the database, because neither etcd nor a client compacts them. Set options.autoCompactionRetention, for example to 1h, or shorten it.',
   SpaceFragmented:

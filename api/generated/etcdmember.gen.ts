@@ -409,6 +409,14 @@ export interface EtcdMemberReadyDetails {
    */
   etcdReachable?: boolean;
   /**
+   * Set with reason SpaceLow. True if the volume would be full before the database reaches its quota.
+   */
+  volumeIsLimit?: boolean;
+  /**
+   * Set with reason SpaceLow. True if more than half of the database file is free space.
+   */
+  mostlyFree?: boolean;
+  /**
    * The message as it applies while no member can be replaced, for example without a quorum. Absent if it is the same.
    */
   messageWithoutReplacement?: string;

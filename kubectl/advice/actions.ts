@@ -123,7 +123,7 @@ const PLACEMENT_FIELDS = 'resources, affinity, topologySpreadConstraints, tolera
 
 export const makeSchedulable: ActionBuilder = (subject, kubectl) =>
   // The operator has found the problem before it stopped a member, so there is no pending Pod to look at.
-  subject.member === undefined && subject.serving === true && subject.state === 'NeedsAction'
+  (subject.member ?? subject.pod) === undefined && subject.serving === true && subject.state === 'NeedsAction'
     ? editField('correctPlacement', PLACEMENT_FIELDS, 'undo or correct the change of')(subject, kubectl)
     : [
         ...describePod(subject, kubectl),

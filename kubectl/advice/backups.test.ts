@@ -1,6 +1,7 @@
 /** What `explain`, `status` and a finished `restore` say about backups that are missing, suspended or of another cluster. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { LABELS, SEED_ROLE } from '../../api/names.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { archivedCluster, json, minute } from '../commands/archive.fixture.ts';
 import { explain } from '../commands/explain/command.ts';
@@ -50,6 +51,21 @@ describe('advice about backups', () => {
     assert.match(output, /kubectl etcd recover demo/);
     assert.match(output, /EtcdRestore "a"/);
     assert.doesNotMatch(output, /EtcdRestore "copy"/);
+  });
+
+  it('does not suggest waiting for a seed Pod that cannot start', async () => {
+    const adviceFor = (status: object): Promise<string> => {
+      const api = starting('SeedingFailed', { backup: {} });
+      const labels = { [LABELS.role]: SEED_ROLE };
+      api.store.put(resources.pods, json({ metadata: { ...metadata, name: 'demo-backup-search', labels }, status }));
+      return explained(api);
+    };
+    const unschedulable = await adviceFor({ conditions: [condition('PodScheduled', 'False', 'Unschedulable')] });
+    assert.match(unschedulable, /describe pod demo-backup-search.*nodeSelector/s);
+    const unpulled = await adviceFor({ containerStatuses: [{ state: { waiting: { reason: 'ImagePullBackOff' } } }] });
+    assert.match(unpulled, /describe pod demo-backup-search/);
+    assert.doesNotMatch(unschedulable + unpulled, /resolve automatically/);
+    assert.match(await adviceFor({ phase: 'Failed' }), /resolve automatically/);
   });
 
   it('leads to the other data, whether the cluster waits, runs or is paused', async () => {

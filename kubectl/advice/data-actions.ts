@@ -7,12 +7,15 @@ import { LABELS, SEED_ROLE } from '../../api/names.ts';
 import { removableMemberID } from '../cluster/details.ts';
 import {
   type ActionBuilder,
+  combine,
+  describePod,
   editField,
   editSpec,
   fix,
   inspect,
   isObjectName,
   listSnapshots,
+  makeSchedulable,
   patchSpec,
   watch,
 } from './actions.ts';
@@ -95,39 +98,49 @@ export const showRunningVersion: ActionBuilder = ({ cluster }, kubectl) => [
 ];
 
 /** The operator retries a failed seed Pod, and offers other data only if that is unlikely to help. */
-export const watchOrChooseOtherData: ActionBuilder = (subject, kubectl) =>
+const watchOrChooseOtherData: ActionBuilder = (subject, kubectl) =>
   subject.details?.recoveryOptions === undefined
     ? watch(subject, kubectl)
     : [fix('recover', 'recover from other data instead', kubectl(`etcd recover ${subject.cluster}`))];
 
-export const describeSeedPod: ActionBuilder = ({ cluster }, kubectl) => [
+/** The Pods that search for backups do not have the cluster's label. */
+const describeSeedPod: ActionBuilder = (_, kubectl) => [
   inspect(
     'only if it fails again: check why the seed Pod, which restores the data, exits',
-    kubectl(`describe pod -l ${LABELS.cluster}=${cluster},${LABELS.role}=${SEED_ROLE}`),
+    kubectl(`describe pod -l ${LABELS.role}=${SEED_ROLE}`),
   ),
 ];
+
+/** No retry helps a seed Pod that has not even started. */
+export const diagnoseSeedPod: ActionBuilder = (subject, kubectl) => {
+  const { name = '', isUnschedulable } = subject.blockedSeedPod ?? {};
+  if (!isObjectName(name)) return combine(watchOrChooseOtherData, describeSeedPod)(subject, kubectl);
+  return (isUnschedulable === true ? makeSchedulable : describePod)({ ...subject, pod: name }, kubectl);
+};
 
 const currentSizeText = ({ volumeSize }: Situation): string => (volumeSize === undefined ? '' : ` (now ${volumeSize})`);
 
 export const expandVolume: ActionBuilder = (subject, kubectl) =>
   editField('expandVolume', `storage.size${currentSizeText(subject)}`, 'raise')(subject, kubectl);
 
-export const checkGrowth: ActionBuilder = ({ cluster }, kubectl) => [
+const checkGrowth: ActionBuilder = ({ cluster }, kubectl) => [
   inspect(
     `writes still work. Check how full ${cluster} is and how fast it is growing; if it grows slowly, the remaining steps are not urgent`,
     kubectl('etcd ui'),
   ),
 ];
 
+const raiseQuota: ActionBuilder = (subject, kubectl) =>
+  editSpec(
+    'raiseQuota',
+    `to keep all data, raise options.quotaBackendBytes in the EtcdCluster, for example to twice its value. Keep storage.size${currentSizeText(subject)} above 3.2 times the quota`,
+  )(subject, kubectl);
+
 /** The kubectl flags must come before `--`. */
-export const freeUpSpace: ActionBuilder = (subject, kubectl) => {
+const deleteData: ActionBuilder = (subject, kubectl) => {
   const { cluster } = subject;
   const [read, write] = ['', ' --write'].map((flag) => `${kubectl(`etcd ctl ${cluster}${flag}`)} --`);
   return [
-    ...editSpec(
-      'raiseQuota',
-      `to keep all data, raise options.quotaBackendBytes in the EtcdCluster, for example to twice its value. Keep storage.size${currentSizeText(subject)} above 3.2 times the quota`,
-    )(subject, kubectl),
     inspect('or free up space. First check which keys use it', kubectl(`etcd space ${cluster}`)),
     fix(
       'deleteKeys',
@@ -149,6 +162,16 @@ export const freeUpSpace: ActionBuilder = (subject, kubectl) => {
         ]
       : []),
   ];
+};
+
+export const freeUpSpace: ActionBuilder = combine(raiseQuota, deleteData);
+
+/** Without `--all`, the command would skip a small database. */
+export const relieveLowSpace: ActionBuilder = (subject, kubectl) => {
+  const { cluster, details } = subject;
+  return details?.mostlyFree === true
+    ? [fix('defragment', 'shrink the database file, which deletes no data', kubectl(`etcd defrag ${cluster} --all`))]
+    : combine(checkGrowth, details?.volumeIsLimit === true ? expandVolume : raiseQuota, deleteData)(subject, kubectl);
 };
 
 /**

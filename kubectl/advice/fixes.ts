@@ -63,6 +63,7 @@ export const FIXES = {
   expandVolume: both(always('A volume cannot shrink again.'), mayRestart),
   revertExpansion: harmless,
   raiseQuota: mayRestart,
+  defragment: mayRestart,
   deleteKeys: always('The keys are gone for all clients.'),
   compact: always('This cannot be undone, and watches that lag behind must restart.'),
   enableCompaction: both(always('Clients can no longer read or watch revisions older than that.'), mayRestart),

@@ -33,6 +33,13 @@ describe('the advice for a reason', () => {
       assert.doesNotMatch(purposes(cause), /discards/);
   });
 
+  it('raises only the limit that a database is close to', () => {
+    const fixes = (volumeIsLimit: boolean): string[] =>
+      remedyFor('SpaceLow', { ...subject, details: { volumeIsLimit } }, kubectl).actions.map(({ id }) => id);
+    assert.deepEqual(fixes(false), ['inspect', 'raiseQuota', 'inspect', 'deleteKeys', 'compact']);
+    assert.deepEqual(fixes(true), ['inspect', 'expandVolume', 'inspect', 'deleteKeys', 'compact']);
+  });
+
   it('suggests deleting a Node only if the operator reports that etcd on it is unreachable', () => {
     for (const details of [{ etcdReachable: true }, {}]) {
       const { actions } = remedyFor('NodeLost', { ...subject, details }, kubectl);

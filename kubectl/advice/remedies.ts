@@ -52,25 +52,24 @@ import {
   unlessStartingFromBackups,
 } from './archive-actions.ts';
 import {
-  checkGrowth,
   checkStore,
   cordonNode,
   decideAboutVolumes,
-  describeSeedPod,
   describeVolume,
   describeVolumes,
+  diagnoseSeedPod,
   expandVolume,
   freeUpSpace,
   inspectForeignObjects,
   inspectUnknownMember,
   recoverFromSnapshot,
+  relieveLowSpace,
   replaceRejectedMember,
   resolveCorruption,
   revertExpansion,
   showPastRepairs,
   showRunningVersion,
   waitForRepair,
-  watchOrChooseOtherData,
 } from './data-actions.ts';
 import {
   checkCertManager,
@@ -426,7 +425,7 @@ const GROUPS = [
     suggest: editField('enableCompaction', 'options.autoCompactionRetention', 'set or lower'),
     page: `${SPACE}#history-is-not-compacted`,
   },
-  { reasons: ['SpaceLow'], suggest: combine(checkGrowth, expandVolume, freeUpSpace), page: `${SPACE}#keep-it-small` },
+  { reasons: ['SpaceLow'], suggest: relieveLowSpace, page: `${SPACE}#diagnosis` },
   { reasons: ['SpaceExhausted'], suggest: freeUpSpace, page: `${SPACE}#writes-are-refused` },
   {
     reasons: ['ForeignData', 'ForeignIdentity', 'RevisionTooLow'],
@@ -459,7 +458,7 @@ const GROUPS = [
   { reasons: ['AllDataLost'], suggest: combine(listSnapshots, startRecovery), page: QUORUM_LOSS },
   {
     reasons: ['SeedingFailed'],
-    suggest: combine(watchOrChooseOtherData, describeSeedPod),
+    suggest: diagnoseSeedPod,
     page: 'docs/runbooks/restore-failing.md',
   },
   { reasons: ['Recovering'], suggest: watch, page: QUORUM_LOSS },

@@ -1,6 +1,7 @@
 /** What advice may depend on besides a reason. A field is undefined if it is unknown. */
 
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
+import { LABELS, SEED_ROLE } from '../../api/names.ts';
 import { hasTrait } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { isMigrationPreparing } from '../cluster/adopted.ts';
@@ -48,6 +49,8 @@ export type Situation = {
   readonly startsFromBackups?: boolean | undefined;
   /** Whether volumes that a backup tool has recreated are kept from serving until they match the backups. */
   readonly isComparingVolumes?: boolean | undefined;
+  /** A Pod that is to read or restore a backup, but has no node or cannot get its image or Secrets. */
+  readonly blockedSeedPod?: { readonly name: string; readonly isUnschedulable: boolean } | undefined;
   /** Whether the cluster has a continuous backup. */
   readonly hasArchive?: boolean | undefined;
   /** Whether backups have disappeared from the store. */
@@ -98,6 +101,19 @@ const findSurvivor = ({ quorum }: ObservedCluster): string | undefined => {
   return spec?.medium !== 'Memory' || (best.readable && isAdmitted) ? best.member : undefined;
 };
 
+const findBlockedSeedPod = ({ pods }: ObservedCluster): Situation['blockedSeedPod'] => {
+  for (const { metadata: { name = '', labels } = {}, status = {} } of ifKnown(pods) ?? []) {
+    if (labels?.[LABELS.role] !== SEED_ROLE) continue;
+    const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = status;
+    const isUnschedulable = conditions.some(({ reason }) => reason === 'Unschedulable');
+    const cannotBeCreated = [...initContainerStatuses, ...containerStatuses].some(({ state }) =>
+      /Image|CreateContainer/.test(state?.waiting?.reason ?? ''),
+    );
+    if (isUnschedulable || cannotBeCreated) return { name, isUnschedulable };
+  }
+  return undefined;
+};
+
 const hasDataToRecover = ({ survivors = [], snapshots = [], archive }: Partial<EtcdQuorumStatus>): boolean =>
   survivors.length + snapshots.length > 0 || archive !== undefined;
 
@@ -146,6 +162,7 @@ export const describeSituation = (
     isBootstrapRestore: clusterID === undefined && quorum?.spec.restore !== undefined,
     startsFromBackups: startsFromBackups(observed),
     isComparingVolumes: isComparingVolumes(observed),
+    blockedSeedPod: findBlockedSeedPod(observed),
     hasArchive: observedArchive(observed) !== undefined && !isArchiveSuspended(observed),
     hasLostBackups: observedArchive(observed)?.lastLossTime !== undefined,
     mayBeNodes: mayBeNodes(troubles, members.length),

@@ -5,7 +5,9 @@
 
 import type { Event, Pod } from 'kubernetes-types/core/v1.js';
 import { findContinuousSchedule } from '../../api/backup/archive.ts';
-import { LABELS, PLACEHOLDER_ROLE } from '../../api/names.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import { LABELS, PLACEHOLDER_ROLE, searchPodName } from '../../api/names.ts';
+import type { Reason } from '../../api/reasons.ts';
 import {
   isKubeError,
   type Kube,
@@ -16,7 +18,7 @@ import {
   type Stored,
 } from '../../runtime/ports/kube.ts';
 import { SYSTEM_NAMESPACE } from '../advice/actions.ts';
-import { type AdoptedMember, adoptedMembers } from '../cluster/adopted.ts';
+import { adoptedMembers } from '../cluster/adopted.ts';
 import { type DeletedCluster, findDeletedClusters, formatRetention } from '../cluster/deleted.ts';
 import { ifKnown, known, type ObservedCauses, type ObservedCluster, type Read } from '../cluster/observed.ts';
 import type { CommandContext, Connection } from './command.ts';
@@ -123,19 +125,27 @@ const filterByCluster = <T extends { readonly spec: { readonly clusterRef: { rea
   all: Read<readonly T[]>,
 ): Read<readonly T[]> => (all.known ? known(all.value.filter(({ spec }) => spec.clusterRef.name === name)) : all);
 
-/** A Pod that its StatefulSet has recreated lacks the cluster's label until the operator has verified it. */
-const withAdoptedPods = async (
+/**
+ * The Pods that may lack the cluster's label: those that a StatefulSet has recreated, until the operator has verified
+ * them, and those that search for backups, which matter only if they fail.
+ */
+const unlabelledPods = (cluster: string, quorum: EtcdQuorum | undefined): string[] => [
+  ...adoptedMembers(quorum).map(({ pod }) => pod),
+  ...(quorum?.status?.conditions?.some(({ reason }) => reason === ('SeedingFailed' satisfies Reason)) === true
+    ? [searchPodName(cluster, false), searchPodName(cluster, true)]
+    : []),
+];
+
+const withPods = async (
   { kube, signal, deadlineMs }: Reader,
   namespace: string,
   pods: Read<readonly Pod[]>,
-  adopted: readonly AdoptedMember[],
+  names: readonly string[],
 ): Promise<Read<readonly Pod[]>> => {
   if (!pods.known) return pods;
-  const unlabelled = adopted
-    .filter(({ pod }) => !pods.value.some(({ metadata }) => metadata?.name === pod))
-    .map(({ pod }) =>
-      kube.list(resources.pods, { namespace, fieldSelector: `metadata.name=${pod}`, signal, deadlineMs }),
-    );
+  const unlabelled = names
+    .filter((pod) => !pods.value.some(({ metadata }) => metadata?.name === pod))
+    .map((pod) => kube.list(resources.pods, { namespace, fieldSelector: `metadata.name=${pod}`, signal, deadlineMs }));
   return await tryRead(
     'the nodes of the members',
     `list pods ${inNamespace(namespace)}`,
@@ -188,7 +198,7 @@ export const readCluster = async (
     etcdCluster,
     quorum,
     members,
-    pods: await withAdoptedPods(reader, namespace, pods, adoptedMembers(ifKnown(quorum))),
+    pods: await withPods(reader, namespace, pods, unlabelledPods(name, ifKnown(quorum))),
     snapshots: filterByCluster(name, snapshots),
     restores: filterByCluster(name, restores),
     schedules: filterByCluster(name, schedules),

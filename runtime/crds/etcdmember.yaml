@@ -440,6 +440,8 @@ spec:
                   properties:
                     node: {type: string, description: 'The unavailable node that hosts the Pod or its volume.'}
                     etcdReachable: {type: boolean, description: 'Set with reason NodeLost. True if etcd on that node still responds, which means that the machine is running and its Node must not be deleted.'}
+                    volumeIsLimit: {type: boolean, description: 'Set with reason SpaceLow. True if the volume would be full before the database reaches its quota.'}
+                    mostlyFree: {type: boolean, description: 'Set with reason SpaceLow. True if more than half of the database file is free space.'}
                     messageWithoutReplacement: {type: string, description: 'The message as it applies while no member can be replaced, for example without a quorum. Absent if it is the same.'}
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status reflects.}
                 conditions:

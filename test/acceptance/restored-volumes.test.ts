@@ -13,6 +13,7 @@ import { condition, etcdCluster, getCluster, OLDER_VERSION, podsOf, ready, VERSI
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { allKinds, connected, inNamespace, type TestNamespace } from '../e2e/namespace.ts';
 import { copyDataIn, copyDataOut, volumeUsedBy } from '../e2e/volume.ts';
+import { editAsSuggested } from './plugin/advice.ts';
 import { openTerminal, type Terminal } from './plugin/terminal.ts';
 
 const { cluster } = await connected();
@@ -129,8 +130,13 @@ for (const { choice, replicas, version, advice, flags, late } of [
       await eventually('a write is acknowledged', async () => assert.ok(writes.stats().acknowledged > 0));
       assert.deepEqual((await writes.stop()).lost, []);
       assert.equal(await read(ns, await anyMember(ns), 'late'), late);
-      const health = late === '0' ? { reason: 'ArchiveDiverged' as const } : { status: 'True' as const };
-      await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', health, SLOW);
+      if (late === '0') {
+        await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { reason: 'ArchiveDiverged' }, SLOW);
+        const sed = 's/^        bucket: .*/&\\n        key: second/';
+        await editAsSuggested(terminal, 'startNewArchive', { field: 'key', sed });
+        await waitUntilArchived(ns);
+      }
+      await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { status: 'True' }, SLOW);
     }),
   );
 }

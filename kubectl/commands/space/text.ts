@@ -22,7 +22,7 @@ export const spaceText = (page: Page, { name, at, snapshot, takenAt, sizeBytes, 
       ]),
     ),
     wrap(
-      'WRITES counts the writes to these keys since each was created. Old revisions also use space until they are compacted.',
+      'WRITES counts the writes to these keys since each was created. Old revisions also use space until they are compacted. For current figures, first take a snapshot and test it: docs/runbooks/database-full.md#diagnosis',
       page.width,
     ).map((line) => colourize(page, 'dim', line)),
   );

@@ -1,8 +1,8 @@
 /** Observes the Pods that search the backup destinations. They are too short-lived to be worth a cache. */
 
+import { searchPodName } from '../../../api/names.ts';
 import { known, unknownFromError } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedQuorum, ObservedSearchPod } from '../../core/cluster/observed.ts';
-import { searchPodName } from '../../core/lineage/search.ts';
 import { isNodeUnavailable } from '../../core/repair/lost-nodes.ts';
 import { resources } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';

@@ -1,5 +1,6 @@
 /** Runs the Pods that read a cluster's backup destinations, and records their combined result in the status. */
 
+import { searchPodName } from '../../../api/names.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { fingerprint } from '../../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
@@ -14,7 +15,7 @@ import { describeCause, NO_REPORT, seedResult } from '../restore/seed-failures.t
 import { archiveLocation } from '../store/archive.ts';
 import type { StoreLocation } from '../store/location.ts';
 import { locationName, readLocation } from '../store/stores.ts';
-import { readSearchReport, type SearchReport, searchPodName } from './search.ts';
+import { readSearchReport, type SearchReport } from './search.ts';
 import { combineReports, withAdvice } from './two-stores.ts';
 
 type Backup = NonNullable<Recorded['quorum']['spec']['backup']>;

@@ -6,7 +6,7 @@ import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { helperPod } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
-import { ANNOTATIONS, LABELS, SEED_ROLE, snapshotSelector, withNameSuffix } from '../../../api/names.ts';
+import { ANNOTATIONS, LABELS, SEED_ROLE, snapshotSelector } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import {
   decimal,
@@ -76,10 +76,6 @@ export const readSearchReport: Reader<SearchReport> = object({
   parents: optional((value) => readParents(value).slice(0, MAX_PARENTS)),
   ancestors: optional(list(object({ clusterID: etcdID, revision: optional(decimal) }), MAX_PARENTS)),
 });
-
-/** Each store has a Pod of its own, because a Pod has only one workload identity. */
-export const searchPodName = (cluster: string, isSecond: boolean): string =>
-  withNameSuffix(cluster, isSecond ? '-backup-search-2' : '-backup-search');
 
 export type SearchPodOptions = {
   readonly name: string;

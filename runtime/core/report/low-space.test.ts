@@ -31,8 +31,8 @@ const podWithDatabase = (databaseMiB: number, quotaMiB: number) =>
 
 it('warns before a volume that is too small for the quota fills up', () => {
   assert.equal(reportFor(podWithDatabase(250, 2048), '1Gi').reason, 'Serving');
-  const { reason, message } = reportFor(podWithDatabase(280, 2048), '1Gi');
-  assert.equal(reason, 'SpaceLow');
+  const { reason, message, details } = reportFor(podWithDatabase(280, 2048), '1Gi');
+  assert.deepEqual([reason, details], ['SpaceLow', { volumeIsLimit: true, mostlyFree: false }]);
   assert.match(message, /a volume of 1 GiB.*quota of 2 GiB does not protect it: increase spec\.storage\.size/);
 });
 

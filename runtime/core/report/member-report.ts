@@ -124,16 +124,18 @@ const startingReport = (s: ClusterState, slot: Slot, restarting: boolean): Membe
  * Warns at 80% of the quota, or of the volume's usable size if that is smaller, because a full volume crashes etcd
  * without raising an alarm.
  */
-const lowSpaceWarning = (slot: Slot, space: Space): string | undefined => {
+const lowSpaceReport = (slot: Slot, space: Space): MemberReport | undefined => {
   const volume = volumeBytes(slot);
   const limit = volume === undefined ? space.quota : BigInt(databaseLimitOfVolume(volume));
+  const volumeIsLimit = volume !== undefined && limit < space.quota;
+  if (!isNearQuota(volumeIsLimit ? { ...space, quota: limit } : space)) return undefined;
   const quota = formatBytes(space.quota);
-  if (volume === undefined || limit >= space.quota) {
-    return isNearQuota(space) ? `its database uses more than 80% of its quota of ${quota}` : undefined;
-  }
-  return isNearQuota({ ...space, quota: limit })
+  const finding = volumeIsLimit
     ? `its database uses more than 80% of the ${formatBytes(limit)} that a volume of ${formatBytes(BigInt(Math.floor(volume)))} can hold after allowing for the write-ahead log and defragmentation, and the quota of ${quota} does not protect it: increase spec.storage.size`
-    : undefined;
+    : `its database uses more than 80% of its quota of ${quota}`;
+  const mostlyFree = space.inUse * 2n < space.size;
+  const message = mostlyFree ? `${finding}; most of the file is free space, which a defragmentation reclaims` : finding;
+  return problem('Voter', 'SpaceLow', message, { volumeIsLimit, mostlyFree });
 };
 
 /**
@@ -167,8 +169,7 @@ const alarmReport = (s: ClusterState, slot: Slot): MemberReport | undefined => {
       `etcd rejects all writes until every member's database has free space below its quota, which is ${quota} for this member`,
     );
   }
-  const low = slot.serving && full.length === 0 ? lowSpaceWarning(slot, space) : undefined;
-  return low === undefined ? undefined : problem('Voter', 'SpaceLow', low);
+  return slot.serving && full.length === 0 ? lowSpaceReport(slot, space) : undefined;
 };
 
 /** Whether a volume that is not in the cache may only have lost its labels, which labelAgain finds out and repairs. */

@@ -14,8 +14,7 @@ import { type Case, follow } from './follow.ts';
 type Row =
   | readonly [Case, ...Case[]]
   /** Another test makes the same change, but on one kind of cluster and mostly without asking `explain`. */
-  | { readonly by: string }
-  | { readonly untested: string };
+  | { readonly by: string };
 
 const memoryLimit = (memory: string) => ({ resources: { limits: { memory } } });
 const LOW_MEMORY = { resources: { requests: { memory: '64Mi' }, limits: { memory: '96Mi' } } };
@@ -73,7 +72,7 @@ const PLAINTEXT = {
 } as const;
 
 const RUNBOOKS = { by: 'test/acceptance/runbooks.test.ts' };
-const REMEDIES = { untested: 'it needs Crossplane, a store or a real etcd' };
+const REMEDIES = { by: 'test/acceptance/remedies.test.ts' };
 const USERS = { by: 'test/controllers/security/users.test.ts' };
 
 export const TABLE: Readonly<Record<Fix, Row>> = {
@@ -266,6 +265,17 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
       edit: { options: { quotaBackendBytes: 2 ** 23 } },
     },
   ],
+  defragment: [
+    {
+      when: 'a compaction has emptied most of the file',
+      on: ALL,
+      with: { version: '3.5.35', options: { quotaBackendBytes: 2 ** 24 } },
+      cause: ({ etcd, kubelet }: Harness, { memberPods }) => {
+        for (const { metadata } of memberPods()) etcd.fragment(kubelet.diskOf(metadata.name), 14n * 2n ** 20n);
+      },
+      reason: 'SpaceLow',
+    },
+  ],
   deleteKeys: RUNBOOKS,
   compact: RUNBOOKS,
   enableCompaction: REMEDIES,
@@ -321,7 +331,7 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
   restoreSelector: { by: 'test/acceptance/previous-etcd.test.ts' },
   addPeerName: { by: 'test/acceptance/previous-etcd.test.ts' },
 
-  saveSurvivor: { by: 'test/contract/save-member.test.ts' },
+  saveSurvivor: RUNBOOKS,
   recover: [
     {
       when: 'two volumes are lost',
@@ -348,7 +358,7 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
   ],
   correctSource: { by: 'test/controllers/members/spec-correction-scenarios.ts' },
   correctDestination: REMEDIES,
-  startNewArchive: REMEDIES,
+  startNewArchive: { by: 'test/acceptance/restored-volumes.test.ts' },
   cancelRestore: { by: 'test/controllers/holds/restores.ts' },
   restoreVolume: { by: 'test/acceptance/previous-etcd.test.ts' },
   ignoreVolumes: { by: 'test/controllers/previous-volumes.test.ts' },
