@@ -133,14 +133,16 @@ export const sql = async (ns: TestNamespace, statement: string): Promise<string>
   return (await ns.kubectl(['exec', 'deployment/patroni', '--', ...psql])).trim();
 };
 
-const apiServer = async (): Promise<Workload> => {
+const API_SERVER = 'kube-apiserver';
+
+const apiServer = async (name = API_SERVER): Promise<Workload> => {
   const build = kubernetesBuild(versions.kubernetes);
   await ensureBuilds([build]);
   const [container] = await readSettings('kube-apiserver');
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   return {
-    name: 'kube-apiserver',
-    secretName: 'kube-apiserver-etcd',
+    name,
+    secretName: `${name}-etcd`,
     container: {
       ...container,
       command: [
@@ -168,7 +170,8 @@ const apiServer = async (): Promise<Workload> => {
 
 export const apiServerObjects = async (): Promise<KubeObject[]> => toObjects(await apiServer());
 
-export const deployApiServer = async (ns: TestNamespace): Promise<void> => deploy(ns, await apiServer());
+export const deployApiServer = async (ns: TestNamespace, name?: string): Promise<void> =>
+  deploy(ns, await apiServer(name));
 
 /** Runs kubectl against the API server that `deployApiServer` started. */
 export const guestKubectl = (ns: TestNamespace, ...args: readonly string[]): Promise<string> => {
@@ -178,8 +181,8 @@ export const guestKubectl = (ns: TestNamespace, ...args: readonly string[]): Pro
 };
 
 /** Sends requests to that API server from this process, for tests that need the exact time of a response. */
-export const connectToGuest = async (ns: TestNamespace) => {
-  const host = await ns.kubectl(['get', 'pod', '-l', 'app=kube-apiserver', '-o', 'jsonpath={.items[0].status.podIP}']);
+export const connectToGuest = async (ns: TestNamespace, name = API_SERVER) => {
+  const host = await ns.kubectl(['get', 'pod', '-l', `app=${name}`, '-o', 'jsonpath={.items[0].status.podIP}']);
   const headers = { authorization: `Bearer ${API_TOKEN}`, 'content-type': 'application/json' };
   return async (method: string, path: string, body?: object) => {
     const options = { host, port: 6443, method, path, headers, rejectUnauthorized: false };

@@ -18,7 +18,12 @@ export type Felt = {
   readonly p99Ms: number;
   /** For the unluckiest of three clients that keep their connection for as long as it is open. */
   readonly pinnedPauseMs: number;
+  /** For a kube-apiserver on the client Service, and its mean time for a write. */
   readonly apiServerPauseMs: number;
+  readonly apiServerMeanMs: number;
+  /** The same on the headless Service. */
+  readonly headlessPauseMs: number;
+  readonly headlessMeanMs: number;
   /** For an fsync of an unrelated file, which shows what the machine itself causes. */
   readonly controlMs: number;
   /** Of three watches, each of which resumes on another member. */
@@ -29,6 +34,7 @@ export type Clients = {
   readonly endpoints: ReadyEndpoints;
   readonly tls: EtcdTls;
   readonly writeThroughApiServer: () => Promise<unknown>;
+  readonly writeThroughHeadless: () => Promise<unknown>;
   readonly syncUnrelatedFile: () => Promise<unknown>;
 };
 
@@ -92,18 +98,21 @@ const watch = async (connect: Connect, signal: AbortSignal): Promise<number> => 
   return ended;
 };
 
+const mean = (values: readonly number[]): number => values.reduce((a, b) => a + b, 0) / values.length;
+
 export const measureDuring = async (
-  { endpoints, tls, writeThroughApiServer, syncUnrelatedFile }: Clients,
+  { endpoints, tls, writeThroughApiServer, writeThroughHeadless, syncUnrelatedFile }: Clients,
   operation: () => Promise<unknown>,
 ): Promise<Felt> => {
   const done = new AbortController();
   const { signal } = done;
   const connectors = (): Connect[] => [0, 1, 2].map((first) => connector(endpoints, tls, first));
-  const [retrying, pinned, watches, apiServer, control] = await Promise.all([
+  const [retrying, pinned, watches, apiServer, headless, control] = await Promise.all([
     write(connector(endpoints, tls, 0), 'bench/retrying', RETRY_AFTER_MS, signal),
     Promise.all(connectors().map((connect, n) => write(connect, `bench/pinned-${n}`, NEVER_MS, signal))),
     Promise.all(connectors().map((connect) => watch(connect, signal))),
     repeat(writeThroughApiServer, signal),
+    repeat(writeThroughHeadless, signal),
     repeat(syncUnrelatedFile, signal),
     pause(1_000)
       .then(operation)
@@ -115,6 +124,9 @@ export const measureDuring = async (
     p99Ms: sorted[Math.floor(sorted.length * 0.99)] ?? Number.NaN,
     pinnedPauseMs: Math.max(...pinned.flat()),
     apiServerPauseMs: Math.max(...apiServer),
+    apiServerMeanMs: mean(apiServer),
+    headlessPauseMs: Math.max(...headless),
+    headlessMeanMs: mean(headless),
     controlMs: Math.max(...control),
     endedWatches: watches.reduce((a, b) => a + b),
   };

@@ -5,6 +5,7 @@
  */
 import { mkdtempDisposable, open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { clientServiceName, peerServiceName } from '../../../api/names.ts';
 import { stateDirectory } from '../../cluster/layout.ts';
 import { watchReadyEndpoints } from '../../e2e/client.ts';
 import type { TestNamespace } from '../../e2e/namespace.ts';
@@ -33,9 +34,9 @@ export const selected = (name: string, defaults: readonly string[]): readonly st
 const selectedFrom = <T>(name: string, all: Record<string, T>, defaults = Object.keys(all)): [string, T][] =>
   Object.entries(all).filter(([key]) => selected(name, defaults).includes(key));
 
-const describe = ({ pauseMs, p99Ms, pinnedPauseMs, apiServerPauseMs, controlMs, endedWatches }: Felt): string =>
-  Object.entries({ pause: pauseMs, p99: p99Ms, pinned: pinnedPauseMs, apiserver: apiServerPauseMs, control: controlMs })
-    .map(([name, ms]) => `${name} ${ms.toFixed(0)} ms`)
+const describe = ({ endedWatches, ...times }: Felt): string =>
+  Object.entries(times)
+    .map(([name, ms]) => `${name.replace(/Ms$/, '')} ${ms.toFixed(0)} ms`)
     .concat(`${endedWatches} watches ended`)
     .join(', ');
 
@@ -50,7 +51,8 @@ const runOnce = async (ns: TestNamespace, subject: Subject, volumes: Volumes, mb
   await subject.prepare();
   const clients = {
     ...access,
-    writeThroughApiServer: await startApiServer(ns),
+    writeThroughApiServer: await startApiServer(ns, clientServiceName(NAME)),
+    writeThroughHeadless: await startApiServer(ns, peerServiceName(NAME)),
     syncUnrelatedFile: () => unrelated.write('entry').then(() => unrelated.datasync()),
   };
   const samples: Sample[] = [];
@@ -83,7 +85,7 @@ const benchCase = async (title: string, once: (ns: TestNamespace) => Promise<Sam
   return [...Map.groupBy(samples, ({ operation }) => operation)].map(([operation, runs]) => {
     const felt = medianOf(runs);
     console.log(`  ${operation}: ${describe(felt)}`);
-    const value = Math.max(felt.pauseMs, felt.pinnedPauseMs, felt.apiServerPauseMs) / 1000;
+    const value = Math.max(felt.pauseMs, felt.pinnedPauseMs, felt.apiServerPauseMs, felt.headlessPauseMs) / 1000;
     return { what: `${title}: ${operation}`, value, unit: 's', budget: PAUSE_BUDGET_S };
   });
 };

@@ -24,7 +24,9 @@ import { issuers } from '../../e2e/issuers.ts';
 import { allKinds, type TestNamespace } from '../../e2e/namespace.ts';
 import { oldCluster } from '../../e2e/old-cluster.ts';
 import { readClientTls } from '../../e2e/secure-traffic.ts';
+import { delayFsync } from '../../e2e/slow-disk.ts';
 import { takeSnapshot } from '../../e2e/snapshots.ts';
+import { processOf } from '../../e2e/volume.ts';
 
 export const NAME = 'demo';
 export const SLOW = { deadlineMs: 1_800_000, everyMs: 500 };
@@ -66,6 +68,12 @@ const drain = async (ns: TestNamespace, members: Members, selector: string): Pro
 const compact: Operation = async (members) => {
   const { client } = leaderOf(members);
   await client.compact((await client.currentRevision()).revision, SLOW);
+};
+
+/** Gives the leader's disk 200 ms for each fsync, for longer than the operator needs to notice it. */
+const slowDisk: Operation = async (members) => {
+  const heal = await delayFsync(await processOf({ name: leaderOf(members).pod }), 200);
+  await pause(90_000).finally(heal);
 };
 
 export const operatorSubject = async (
@@ -162,6 +170,7 @@ export const operatorSubject = async (
       },
       // This includes the operator's data check, which compares the hashes that the members compute while they compact.
       compaction: compact,
+      'slow disk': slowDisk,
     },
   };
 };
@@ -169,7 +178,11 @@ export const operatorSubject = async (
 /** etcd with its default settings, operated with kubectl and what etcdctl does. */
 export const statefulSetSubject = async (ns: TestNamespace, storage: Storage): Promise<Subject> => {
   const serverName = `${NAME}-client.${ns.namespace}.svc`;
-  const spec = { secretName: 'server', dnsNames: [serverName], issuerRef: { name: 'ca' } };
+  const spec = {
+    secretName: 'server',
+    dnsNames: [serverName, `${NAME}.${ns.namespace}.svc`],
+    issuerRef: { name: 'ca' },
+  };
   const certificate = { apiVersion: 'cert-manager.io/v1', kind: 'Certificate', metadata: { name: 'server' }, spec };
   await ns.apply(...issuers('ca'), certificate as KubeObject);
   await oldCluster(ns, NAME, OLDER_VERSION, {
@@ -198,6 +211,7 @@ export const statefulSetSubject = async (ns: TestNamespace, storage: Storage): P
         for (const { client } of members) await client.defragment(SLOW);
       },
       compaction: compact,
+      'slow disk': slowDisk,
     },
   };
 };
