@@ -57,6 +57,10 @@ table('the first image check', (s) => summarize(checkImage.evaluate(s)), {
     withChecks([exited(1, 'no such flag\n')]),
     /RolloutFailed.*code 1 on node n1: no such flag$/,
   ],
+  'fails for another version': [
+    withChecks([exited(1, '{"level":"info","etcd-version":"3.5.24"}')]),
+    /RolloutFailed.*runs etcd 3.5.24 on node n1/,
+  ],
   'skips Pods that say nothing about the image': [withChecks([DONE, 'refused', EVICTED]), undefined],
 });
 

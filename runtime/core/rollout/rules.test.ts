@@ -4,6 +4,7 @@ import {
   all,
   certificate,
   clientTls,
+  limits,
   MEMORY,
   type Member,
   NODE_DOWN,
@@ -54,9 +55,8 @@ const toVersion = (version: string, setup: Setup = {}): Setup => ({
   spec: { version },
   ...setup,
 });
-const cpuLimit = (cpu: string) => ({ etcd: { resources: { limits: { cpu } } } });
 const usingCpu = (windows: number[], more: Setup = {}): Setup => ({
-  update: cpuLimit('1500m'),
+  update: limits({ cpu: '1500m' }),
   observed: { cpuUse: { at: 0, seconds: new Map(), windows } },
   ...more,
 });
@@ -109,7 +109,10 @@ table('the rollout', (s) => summarize(rollOut.evaluate(s)), {
   'refuses a CPU limit below the use': [usingCpu([3, 2, 2]), /^AskHuman RolloutFailed .*limit of 1500m/],
   'measures again before it refuses a CPU limit': [usingCpu([3, 2]), /^Wait RollingOut/],
   'accepts a CPU limit that only a burst exceeds': [usingCpu([3, 1.5, 2], { trial: {} }), /^RecordTrial/],
-  'accepts a higher CPU limit whatever the use': [usingCpu([3, 2, 2], { current: cpuLimit('1') }), /^RecordTrial/],
+  'accepts a higher CPU limit whatever the use': [
+    usingCpu([3, 2, 2], { current: limits({ cpu: '1' }) }),
+    /^RecordTrial/,
+  ],
   'leaves a CPU limit to the canary that has been chosen': [
     usingCpu([3, 2, 2], { trial: { members: [{ name: 'demo-2', was: 'Serving' }] } }),
     RESTARTS,
