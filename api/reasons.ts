@@ -192,7 +192,7 @@ export const REASONS = {
     'etcd has the user, but the cluster requires client certificates and the operator has no issuer. Give the application a certificate as described in the message.',
   UserPending: 'The operator is creating or updating the user and its Secret. Wait for this to finish.',
   AuthNotEnabled:
-    'EtcdUsers need authentication. Set spec.auth.enabled in the EtcdCluster, which locks out every client that does not log in.',
+    'EtcdUsers need authentication and client TLS. Add what the message names to the EtcdCluster, which locks out every client that does not log in or uses http.',
   NamespaceNotAllowed:
     "No rule in the cluster's spec.auth.allowUsers selects this namespace, so any earlier credentials are revoked. An administrator must label the namespace or add a rule.",
   PrefixNotAllowed:

@@ -67,7 +67,7 @@ const suggestActions = (user: EtcdUser, reason: string, kubectl: Kubectl): reado
         ),
       ];
     case 'AuthNotEnabled':
-      return [editCluster('enableAuth', 'enable spec.auth')];
+      return [editCluster('enableAuth', 'enable spec.auth or client TLS, whichever the message names')];
     case 'NamespaceNotAllowed':
       return [
         inspect(

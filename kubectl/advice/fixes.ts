@@ -2,6 +2,7 @@
  * Every kind of change that `explain` suggests, with what the user must know before making it. The compiler asks for a
  * row in test/controllers/advice/table.ts for each one.
  */
+import { clientServiceName } from '../../api/names.ts';
 import type { Situation } from './situation.ts';
 
 /** Undefined if the change neither affects this cluster's clients nor is hard to undo. */
@@ -50,13 +51,14 @@ export const FIXES = {
 
   // TLS and passwords
   protectPeers: both(always('Clients need no change, but peer TLS cannot be removed again.'), mayRestart),
-  encryptClients: always(
-    'This locks out every client that uses http or has no certificate. A revert is rejected; the way back is spec.tls.plaintextClients.',
-  ),
+  encryptClients: ({ cluster }) =>
+    `This locks out every client that uses http, and until all members have restarted, other requests fail too. Clients then need a certificate if you use spec.tls.managed, and an address that the members' certificate has, such as ${clientServiceName(cluster)}. A revert is rejected; the way back is spec.tls.plaintextClients.`,
   restoreTls: harmless,
   keepAuth: harmless,
   disableAuth: always('Every client then has full access, and some client libraries fail if they still log in.'),
-  enableAuth: always('This locks out every client that does not log in.'),
+  enableAuth: always(
+    'Authentication locks out every client that does not log in, and client TLS every one that uses http.',
+  ),
   resetRootPassword: always('Clients that log in as root need the password from the Secret.'),
 
   // Space

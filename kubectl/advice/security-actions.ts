@@ -1,6 +1,6 @@
 /** Suggested commands for TLS and authentication, where a wrong edit locks clients out. */
 
-import { type ActionBuilder, editField, inspect, patchSpec } from './actions.ts';
+import { type ActionBuilder, editField, editSpec, inspect, patchSpec } from './actions.ts';
 
 export const showSecretRefs: ActionBuilder = ({ cluster }, kubectl) => [
   inspect('check which Secrets the EtcdCluster references', kubectl(`get etcdcluster ${cluster} -o yaml`)),
@@ -44,10 +44,9 @@ export const protectPeers: ActionBuilder = (situation, kubectl) => {
 
 /** Deliberately not a patch, because pasting it before the clients are ready causes an outage. */
 export const encryptClients: ActionBuilder = (situation, kubectl) =>
-  editField(
+  editSpec(
     'encryptClients',
-    'spec.tls.managed or spec.tls.client, without spec.tls.plaintextClients,',
-    `${whenMigrated(situation)}to encrypt the passwords, first prepare every client for https as the docs show, and only then set`,
+    `${whenMigrated(situation)}to encrypt the passwords, plan a short outage in which you switch every client as the docs show. Only then remove spec.tls.plaintextClients if it is set, and make sure that the spec has tls.managed or tls.client`,
   )(situation, kubectl);
 
 export const decideAboutAuth: ActionBuilder = (situation, kubectl) => [
