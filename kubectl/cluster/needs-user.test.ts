@@ -103,7 +103,7 @@ const assertReported = (observed: ObservedCluster, reason: string): void => {
   const explained = explanationText(page, explanation);
   assert.doesNotMatch(explained, /No action is needed/);
   assert.match(explained, new RegExp(reason));
-  assert.notDeepEqual(explanation.actions, []);
+  assert.ok(explanation.actions.some(({ id }) => id !== 'unpause'));
   const status = statusText(page, buildStatus(observed), 'explain');
   assert.match(status, new RegExp(reason));
   assert.match(status, /What you can do/);
@@ -217,7 +217,8 @@ describe('no action is needed', () => {
 
   it('for a paused cluster, whose members cannot enforce anything', () => {
     const observed = observe(PAUSED, { ...PAUSED, SecurityEnforced: 'False AuthNotEnforced' }, 'Paused');
-    assert.match(explanationText(page, explain(observed)), /No action is needed\./);
+    const { needsUser, actions } = explain(observed);
+    assert.deepEqual([needsUser, actions.map(({ id }) => id)], [undefined, ['unpause']]);
   });
 
   it('for a queued rollout', () => {
