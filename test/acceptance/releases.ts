@@ -61,8 +61,8 @@ export async function publishThisCommit(): Promise<string[]> {
 
 type Published = { readonly directory: string; readonly runtime: string; readonly functionPackage: string };
 
-/** Builds an earlier release with its own build scripts and dependencies. */
-async function publishRelease(commit: string): Promise<Published> {
+/** Returns a cached directory with the sources of a commit and its own dependencies. */
+export async function checkOutRelease(commit: string): Promise<string> {
   const directory = await cachedDirectory(`release-${commit}`, async (scratch) => {
     if (!(await succeeds(['git', 'cat-file', '-e', `${commit}^{commit}`], { cwd: root }))) {
       throw new Error(`Release commit ${commit} is missing from this clone. Run: git fetch --unshallow`);
@@ -74,6 +74,12 @@ async function publishRelease(commit: string): Promise<Published> {
     return scratch;
   });
   await run([process.execPath, 'scripts/ready.cjs'], { cwd: directory, ...timeout });
+  return directory;
+}
+
+/** Builds an earlier release with its own build scripts. */
+async function publishRelease(commit: string): Promise<Published> {
+  const directory = await checkOutRelease(commit);
   // The old release's `npm run build` would recompile the Crossplane CLI and overwrite the cached one.
   // Releases up to 2a6264e keep the build script in deploy/.
   const script = ['scripts/release/build.ts', 'deploy/build.ts']

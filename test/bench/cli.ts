@@ -2,17 +2,16 @@
  * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold keys users]`
  * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
  * a missed budget is reported but does not fail the command. `pauses`, `large`, `fleet`, `resize` and `stores` run
- * only if named.
+ * only if named. `ETCD_OPERATOR_BENCH_AGAINST=COMMIT` compares with that commit; see turns.ts.
  */
 
 import { loadavg } from 'node:os';
-import { connect } from '../cluster/cluster.ts';
-import { installOperator } from '../cluster/install.ts';
 import { benchArchiver, benchFold, benchKeys, benchStores } from './archive.ts';
 import { benchBreaker } from './breaker.ts';
 import { benchBootstrap, benchScale } from './cluster.ts';
 import { benchFleet } from './fleet/fleet.ts';
-import { benchFunction, type Measurement } from './function.ts';
+import { benchFunction } from './function.ts';
+import { type Bench, onCluster } from './on-cluster.ts';
 import { benchLarge } from './pauses/large.ts';
 import { benchPauses } from './pauses/pauses.ts';
 import { benchPolicy } from './policy.ts';
@@ -21,44 +20,45 @@ import { benchRenewal } from './renewal.ts';
 import { benchResize } from './resize.ts';
 import { benchSettled } from './settled.ts';
 import { benchSnapshot } from './snapshot.ts';
+import { readComparison } from './turns.ts';
 import { benchUpgrade } from './upgrade.ts';
 import { benchUsers } from './users.ts';
 
-const onCluster =
-  (bench: () => Promise<Measurement[]>): (() => Promise<Measurement[]>) =>
-  async () => {
-    // If this variable is set, the user already runs a controller for the namespaces with this prefix.
-    if (process.env.ETCD_OPERATOR_E2E_PREFIX === undefined) await installOperator(await connect());
-    return bench();
-  };
+const comparison = readComparison();
 
-const benches: Readonly<Record<string, () => Promise<Measurement[]>>> = {
+const benches: Readonly<Record<string, Bench>> = {
   function: benchFunction,
   policy: benchPolicy,
-  bootstrap: onCluster(benchBootstrap),
-  scale: onCluster(benchScale),
-  upgrade: onCluster(benchUpgrade),
-  renewal: onCluster(benchRenewal),
+  bootstrap: onCluster(benchBootstrap, comparison),
+  scale: onCluster(benchScale, comparison),
+  upgrade: onCluster(benchUpgrade, comparison),
+  renewal: onCluster(benchRenewal, comparison),
   snapshot: benchSnapshot,
   archive: benchArchiver,
   fold: benchFold,
   keys: benchKeys,
   stores: benchStores,
-  breaker: onCluster(benchBreaker),
-  settled: onCluster(benchSettled),
-  users: onCluster(benchUsers),
-  pauses: onCluster(benchPauses),
-  large: onCluster(benchLarge),
-  fleet: benchFleet,
-  resize: benchResize,
+  breaker: onCluster(benchBreaker, comparison),
+  settled: onCluster(benchSettled, comparison),
+  users: onCluster(benchUsers, comparison),
+  pauses: onCluster(benchPauses, comparison),
+  large: onCluster(benchLarge, comparison),
+  fleet: () => benchFleet(comparison),
+  resize: onCluster(benchResize, comparison),
 };
-/** The first three take up to an hour each, `resize` replaces the local cluster, and `stores` installs two emulators. */
+/** The first three take up to an hour each, `resize` is a closer look at `scale`, and `stores` installs two emulators. */
 const ONLY_IF_NAMED = ['pauses', 'large', 'fleet', 'resize', 'stores'];
+/** These run the sources of the working tree directly, so no other commit can take their place. */
+const NOT_COMPARABLE = ['function', 'policy', 'snapshot', 'archive', 'fold', 'keys', 'stores'];
 
 const requested = process.argv.slice(2);
 const unknown = requested.filter((name) => !(name in benches));
 if (unknown.length > 0) {
   console.error(`unknown benchmark ${unknown.join(', ')}; available: ${Object.keys(benches).join(', ')}`);
+  process.exitCode = 1;
+} else if (comparison && (requested.length === 0 || requested.some((name) => NOT_COMPARABLE.includes(name)))) {
+  const comparable = Object.keys(benches).filter((name) => !NOT_COMPARABLE.includes(name));
+  console.error(`to compare with ${comparison.against}, name one or more of: ${comparable.join(', ')}`);
   process.exitCode = 1;
 } else {
   for (const [name, bench] of Object.entries(benches)) {

@@ -24,6 +24,8 @@ export type Measurement = {
   /** The highest acceptable value. */
   readonly budget?: number;
   readonly atLeast?: number;
+  /** The value of the commit that this one is compared with. */
+  readonly before?: number;
 };
 
 const MEMBERS = 7;

@@ -1,4 +1,4 @@
-/** Compares scaling with the previous release in one run. It replaces the local cluster. */
+/** Times the controller's part of scaling, and prints when it took each step. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LABELS, ROLE_VOTER } from '../../api/names.ts';
@@ -6,26 +6,18 @@ import { startWatchCache } from '../../runtime/adapters/kube/watch-cache.ts';
 import { isReady } from '../../runtime/controllers/observe/pods.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
-import {
-  freshCluster,
-  installChart,
-  onlyLocal,
-  publishEarlierRelease,
-  publishThisCommit,
-  runningImages,
-} from '../acceptance/releases.ts';
 import { etcdCluster, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { assertSingleCluster } from '../e2e/identity.ts';
 import { allKinds, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
-import { BETWEEN_CHANGES_MS, median, RUNS, setReplicas } from './cluster.ts';
+import { BETWEEN_CHANGES_MS, inPlace, RUNS, setReplicas, summarize } from './cluster.ts';
 import type { Measurement } from './function.ts';
 
 const NAME = 'bench';
-/** `was` is the previous release's time on the machine for which the goal was set. */
+/** Scaling down has no goal, because it mostly waits for clients to leave each member. */
 const CHANGES = [
-  { from: 3, to: 5, goal: 5, was: 6.7 },
-  { from: 5, to: 3, goal: 0.6, was: 1.2 },
+  { from: 3, to: 5, goal: 5 },
+  { from: 5, to: 3, goal: undefined },
 ] as const;
 
 /** The controller's steps, each with the seconds since the given time. */
@@ -64,31 +56,12 @@ const timeChange = async (ns: TestNamespace, replicas: number): Promise<number> 
   return seconds;
 };
 
-/** Returns the median time of each change. */
-const timeRelease = async (ns: TestNamespace, chart: readonly string[]): Promise<number[]> => {
-  await installChart(ns.cluster, chart);
-  console.log((await runningImages(ns))[0]);
-  await ns.apply(etcdCluster(NAME));
-  await ready(ns, NAME);
-  const changes = CHANGES.map(({ to }) => ({ to, seconds: [] as number[] }));
-  for (let run = 0; run < RUNS; run += 1) for (const { to, seconds } of changes) seconds.push(await timeChange(ns, to));
-  return changes.map(({ seconds }) => median(seconds));
-};
-
-/** The release that the goals were set against. */
-const BASELINE = 'cf96cb24';
-
-export const benchResize = async (): Promise<Measurement[]> => {
-  assert.equal(onlyLocal.skip, false, 'the resize benchmark runs only on the local cluster');
-  const ns = await freshCluster();
-  const before = await timeRelease(ns, await publishEarlierRelease(BASELINE));
-  const after = await timeRelease(ns, await publishThisCommit());
-  return CHANGES.flatMap(({ from, to, goal, was }, index) => {
-    const [old = Number.NaN, value = Number.NaN] = [before[index], after[index]];
-    return [
-      { what: `${from} → ${to}, ${BASELINE}`, value: old, unit: 's' },
-      { what: `${from} → ${to}, this commit`, value, unit: 's', budget: goal },
-      { what: `${from} → ${to}, ratio`, value: value / old, unit: '×', budget: goal / was },
-    ];
+export const benchResize = (): Promise<Measurement[]> =>
+  inPlace(async (ns) => {
+    await ns.apply(etcdCluster(NAME));
+    await ready(ns, NAME);
+    const changes = CHANGES.map((change) => ({ ...change, seconds: [] as number[] }));
+    for (let run = 0; run < RUNS; run += 1)
+      for (const { to, seconds } of changes) seconds.push(await timeChange(ns, to));
+    return changes.map(({ from, to, seconds, goal }) => summarize(`${from} → ${to}`, seconds, goal, 2));
   });
-};

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Deployment } from 'kubernetes-types/apps/v1.js';
 import type { Container } from 'kubernetes-types/core/v1.js';
 import { binaryPath, builds } from '../../../scripts/lib/builds.ts';
-import { bundle, bundleEntry, programs } from '../../../scripts/release/bundle.ts';
+import type * as bundling from '../../../scripts/release/bundle.ts';
 import { findDaemon, startDaemon, stopDaemon } from '../../cluster/processes.ts';
 import { type Installation, writeFiles } from './install.ts';
 import { type Component, FLEET_PORTS, fetchLocal, fleetDaemon } from './layout.ts';
@@ -37,7 +37,9 @@ const announceMemoryLimit = async (mebibytes: number): Promise<void> => {
   await writeFiles('/sys/fs/cgroup/memory', { 'memory.limit_in_bytes': bytes, 'memory.soft_limit_in_bytes': bytes });
 };
 
-const findContainer = ({ manifests }: Installation, name: keyof typeof programs): Container => {
+type ProgramName = keyof typeof bundling.programs;
+
+const findContainer = ({ manifests }: Installation, name: ProgramName): Container => {
   const manifest = manifests.find(
     ({ kind }) => kind === (name === 'runtime' ? 'Deployment' : 'DeploymentRuntimeConfig'),
   );
@@ -61,16 +63,19 @@ const crossplaneCommand = (directory: string): Command => ({
   env: { KUBECONFIG: join(directory, 'crossplane.kubeconfig'), HOME: directory, GOMAXPROCS: '1', GOMEMLIMIT: '1GiB' },
 });
 
-/** Stops the runtime and the function, and bundles them from the current sources. */
+/** Stops the runtime and the function, and bundles them from the installed sources with their own scripts. */
 export const buildComponents = async (
   directory: string,
   installation: Installation,
   inspect: boolean,
 ): Promise<Components> => {
+  const { bundle, bundleEntry, programs }: typeof bundling = await import(
+    join(installation.sources, 'scripts/release/bundle.ts')
+  );
   const running = new Set<Component | 'simulator'>(['simulator']);
   let checkedAt = 0;
 
-  const nodeCommand = (name: keyof typeof programs): Command => {
+  const nodeCommand = (name: ProgramName): Command => {
     const { args = [], env = [], image } = findContainer(installation, name);
     const { health, metrics, inspector } = FLEET_PORTS[name];
     return {

@@ -9,10 +9,13 @@ import { buildComponents, type Components } from './components.ts';
 import { install, kubectl } from './install.ts';
 import { kubeconfigPath } from './layout.ts';
 import { readSettings, type Settings } from './settings.ts';
+import { countCompositions } from './usage.ts';
 import { waitForCount } from './wait.ts';
 
 export type Fleet = Components & {
   readonly directory: string;
+  /** The checkout whose operator runs. */
+  readonly sources: string;
   readonly settings: Settings;
   readonly kube: Kube;
   readonly clusters: WatchCache<EtcdCluster>;
@@ -21,9 +24,12 @@ export type Fleet = Components & {
   waitFor(what: string, wanted: number, count: () => number | Promise<number>): Promise<void>;
 };
 
-export const openFleet = async (directory: string): Promise<Fleet> => {
+export const openFleet = async (directory: string, sources: string): Promise<Fleet> => {
   const settings = readSettings();
-  const components = await buildComponents(directory, await install(directory), settings.profiles.length > 0);
+  const installation = await install(directory, sources);
+  const components = await buildComponents(directory, installation, settings.profiles.length > 0);
+  // After a restart, Crossplane composes every cluster with the function that now runs.
+  if (installation.hasSwitched) await components.stop('crossplane');
   await components.start('function');
   await components.start('crossplane');
   await kubectl(directory, ['wait', '--for=condition=Established', '--timeout=100s', 'xrd', '--all']);
@@ -33,7 +39,11 @@ export const openFleet = async (directory: string): Promise<Fleet> => {
   const waitFor: Fleet['waitFor'] = (what, wanted, count) =>
     waitForCount(what, wanted, () => components.check().then(count));
   await waitFor('caches to sync', 2, () => Number(clusters.hasSynced()) + Number(quorums.hasSynced()));
-  return { ...components, directory, settings, kube, clusters, quorums, waitFor };
+  if (installation.hasSwitched) {
+    // The runtime could lose its Lease if it started meanwhile.
+    await waitFor('compositions', clusters.list().length, countCompositions);
+  }
+  return { ...components, directory, sources, settings, kube, clusters, quorums, waitFor };
 };
 
 /** The Deployment's memory limit is meant for about 100 clusters. */

@@ -22,7 +22,13 @@ const APPLY = ['apply', '--server-side', '--force-conflicts', '--validate=false'
 const PAUSED = { 'crossplane.io/paused': 'true' };
 const VALID_HOURS = 30 * 24;
 
-export type Installation = { readonly server: URL; readonly manifests: readonly Manifest[] };
+export type Installation = {
+  readonly server: URL;
+  readonly sources: string;
+  readonly manifests: readonly Manifest[];
+  /** Whether the fleet ran another checkout before. */
+  readonly hasSwitched: boolean;
+};
 
 export const kubectl = (directory: string, args: readonly string[], input = ''): Promise<string> =>
   run(
@@ -105,15 +111,26 @@ const writeCredentials = async (directory: string): Promise<URL> => {
   return new URL(server);
 };
 
-export const install = async (directory: string): Promise<Installation> => {
+/** Remembers the checkout, and returns whether the previous one was another. */
+const recordSources = async (directory: string, sources: string): Promise<boolean> => {
+  const file = join(directory, 'sources');
+  const hasSwitched = existsSync(file) && (await readFile(file, 'utf8')) !== sources;
+  await writeFile(file, sources);
+  return hasSwitched;
+};
+
+export const install = async (directory: string, sources: string): Promise<Installation> => {
   if (!existsSync(join(directory, 'crossplane-tls'))) await installCrossplane(directory);
-  const manifests = parseManifests(await kubectl(directory, ['kustomize', 'deploy']));
+  const hasSwitched = await recordSources(directory, sources);
+  // A commit must not pay for the admission policies that only the other has.
+  if (hasSwitched) await kubectl(directory, ['delete', 'validatingadmissionpolicybindings', '--all']);
+  const manifests = parseManifests(await kubectl(directory, ['kustomize', join(sources, 'deploy')]));
   // Its package cannot be pulled here, but without a Function, Crossplane would close its connection every ten minutes.
   const items = manifests.map((item) =>
     item.kind === 'Function' ? { ...item, metadata: { ...item.metadata, annotations: PAUSED } } : item,
   );
   await kubectl(directory, [...APPLY, '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   await kubectl(directory, ['wait', '--for=condition=Established', `crd/etcdpolicies.${GROUP}`]);
-  await kubectl(directory, [...APPLY, 'deploy/policy/baseline.yaml']);
-  return { server: await writeCredentials(directory), manifests };
+  await kubectl(directory, [...APPLY, join(sources, 'deploy/policy/baseline.yaml')]);
+  return { server: await writeCredentials(directory), sources, manifests, hasSwitched };
 };

@@ -25,6 +25,18 @@ export const fleetDaemon = (directory: string, name: Component | 'simulator'): D
 /** The simulator writes this file once it is ready. */
 export const kubeconfigPath = (directory: string): string => join(directory, 'kubeconfig');
 
+/** What `fleet.ts` asks of one run of `measure.ts`. */
+export type Task = {
+  readonly kind: 'settled' | 'stuck';
+  readonly directory: string;
+  readonly size: number;
+  /** The checkout whose operator is measured. */
+  readonly sources: string;
+};
+
+/** The figures of the last run of `measure.ts`, as JSON lines. */
+export const measurementsPath = (directory: string): string => join(directory, 'measurements.jsonl');
+
 export const fetchLocal = async (port: number, path: string, method = 'GET'): Promise<string> => {
   const signal = AbortSignal.timeout(60_000);
   // A busy server may close an idle connection just as it is reused.

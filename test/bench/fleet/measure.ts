@@ -1,12 +1,14 @@
 /** Measures one fleet. `fleet.ts` runs this file in the fleet's network and mount namespaces. */
 import { openFleet } from './context.ts';
-import { requirePrivateNamespaces } from './layout.ts';
+import { measurementsPath, requirePrivateNamespaces, type Task } from './layout.ts';
 import { measureSettledFleet } from './settled-fleet.ts';
 import { measureStuckFleet } from './stuck-fleet.ts';
+import { recordMeasurements } from './usage.ts';
 
 requirePrivateNamespaces();
-const [kind, directory = ''] = process.argv.slice(2);
-const fleet = await openFleet(directory);
-await (kind === 'stuck' ? measureStuckFleet(fleet) : measureSettledFleet(fleet));
+const { kind, directory, size, sources }: Task = JSON.parse(process.argv[2] ?? '');
+recordMeasurements(measurementsPath(directory));
+const fleet = await openFleet(directory, sources);
+await (kind === 'stuck' ? measureStuckFleet : measureSettledFleet)(fleet, size);
 // Open watches would keep the process running.
 process.exit(0);

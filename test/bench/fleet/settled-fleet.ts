@@ -1,9 +1,10 @@
 /** Measures healthy clusters: their steady state, a restart of the runtime and the loss of a zone. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Fleet, startRuntime } from './context.ts';
-import { FLEET_PORTS, fetchLocal } from './layout.ts';
+import { COMPONENTS, FLEET_PORTS, fetchLocal } from './layout.ts';
 import { isWhole, MEMBERS, populate } from './populate.ts';
 import {
+  countCompositions,
   countRequests,
   loadBaseline,
   measureUsage,
@@ -29,6 +30,8 @@ const waitAftermath = ({ settings }: Fleet): Promise<void> =>
   pause(Math.min(AFTERMATH_SECONDS, settings.windowSeconds) * 1_000);
 
 const command = (path: string): Promise<string> => fetchLocal(FLEET_PORTS.simulator, path, 'POST');
+
+const isWrite = (request: string): boolean => !/^(get|list|watch) | (leases|etcdpolicies)/.test(request);
 
 const waitUntilChecked = (fleet: Fleet, size: number): Promise<void> =>
   fleet.waitFor('checked clusters', size, async () => Number(await fetchLocal(FLEET_PORTS.simulator, '/checked')));
@@ -68,17 +71,23 @@ const measureRestart = async (fleet: Fleet, size: number): Promise<void> => {
     print(`${title}: runtime, CPU time until then`, (await sampleProcess(fleet, 'runtime')).cpuSeconds, 's');
   });
   await waitAftermath(fleet);
-  const writes = Object.entries(await countRequests()).filter(
-    ([key]) => !/^(get|list|watch) | (leases|etcdpolicies)/.test(key),
-  );
+  const writes = Object.entries(await countRequests()).filter(([request]) => isWrite(request));
   print(`${title}: writes to settled clusters`, sum(writes.map(([, count]) => count)), '', 0);
   printCounts('writes', Object.fromEntries(writes));
   const { peakMiB } = await sampleProcess(fleet, 'runtime');
   print(`${title}: runtime, peak memory`, Math.round(peakMiB), 'MiB');
 };
 
+/** What the fleet has done so far. Unlike times, these depend little on what else the machine does. */
+const countWork = async (fleet: Fleet) => ({
+  compositions: await countCompositions(),
+  writes: sum(Object.entries(await countRequests()).map(([request, count]) => (isWrite(request) ? count : 0))),
+  cpuSeconds: sum(await Promise.all(COMPONENTS.map(async (name) => (await sampleProcess(fleet, name)).cpuSeconds))),
+});
+
 const measureZoneLoss = async (fleet: Fleet, size: number): Promise<void> => {
   const timeChange = async (path: string, title: string, state: string, matches: typeof isWhole): Promise<void> => {
+    const before = await countWork(fleet);
     const start = performance.now();
     await command(path);
     for (const cache of [fleet.quorums, fleet.clusters]) {
@@ -86,29 +95,34 @@ const measureZoneLoss = async (fleet: Fleet, size: number): Promise<void> => {
       await fleet.waitFor(what, size, () => cache.list().filter(matches).length);
       print(`${title}: ${what}`, secondsFrom(start), 's');
     }
+    const after = await countWork(fleet);
+    print(`${title}: compositions until then`, after.compositions - before.compositions, '');
+    print(`${title}: runtime's writes until then`, after.writes - before.writes, '');
+    print(`${title}: CPU time of all three until then`, after.cpuSeconds - before.cpuSeconds, 's');
   };
   await startWarmRuntime(fleet, size);
+  await waitUntilCalm(fleet, size);
   const lost = `${size} lose a zone`;
   const usage = await measureUsage(fleet, `zone-${size}`, async () => {
     await timeChange('/lose-zone', lost, 'report it', (object) => object?.status?.readyMembers === MEMBERS - 1);
     await waitAftermath(fleet);
   });
   printUsage(lost, usage);
-  await timeChange('/restore-zone', `${size} regain the zone`, 'whole', isWhole);
+  await measureUsage(fleet, `zone-back-${size}`, () =>
+    timeChange('/restore-zone', `${size} regain the zone`, 'whole', isWhole),
+  );
 };
 
-export const measureSettledFleet = async (fleet: Fleet): Promise<void> => {
-  const { sizes, parts } = fleet.settings;
+export const measureSettledFleet = async (fleet: Fleet, size: number): Promise<void> => {
+  const { parts } = fleet.settings;
   // An interrupted run may have left a kept fleet without the zone.
   await command('/restore-zone');
-  for (const size of sizes) {
-    if (fleet.clusters.list().length > size) {
-      console.log(`  skipping ${size} clusters, because the kept fleet is larger; ratios use the earlier figures`);
-      continue;
-    }
-    await populate(fleet, 'fleet', size);
-    if (parts.includes('steady')) await measureSteadyState(fleet, size);
-    if (parts.includes('restart')) await measureRestart(fleet, size);
-    if (parts.includes('zone')) await measureZoneLoss(fleet, size);
+  if (fleet.clusters.list().length > size) {
+    console.log(`  skipping ${size} clusters, because the kept fleet is larger; ratios use the earlier figures`);
+    return;
   }
+  await populate(fleet, 'fleet', size);
+  if (parts.includes('steady')) await measureSteadyState(fleet, size);
+  if (parts.includes('restart')) await measureRestart(fleet, size);
+  if (parts.includes('zone')) await measureZoneLoss(fleet, size);
 };

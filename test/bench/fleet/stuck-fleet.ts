@@ -75,8 +75,8 @@ const measureWindow = async (fleet: Fleet, title: string, label: string): Promis
   print(`${title}: all three, share of one CPU`, total, '%', CPU_GOAL_PERCENT);
 };
 
-export const measureStuckFleet = async (fleet: Fleet): Promise<void> => {
-  const size = Math.max(fleet.settings.stuck, inNamespaces(STUCK_PREFIX, fleet.clusters.list()).length);
+export const measureStuckFleet = async (fleet: Fleet, wanted: number): Promise<void> => {
+  const size = Math.max(wanted, inNamespaces(STUCK_PREFIX, fleet.clusters.list()).length);
   let idle = await loadBaseline<Timings>(fleet);
   if (idle === undefined) {
     await startRuntime(fleet);

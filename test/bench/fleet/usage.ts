@@ -1,9 +1,9 @@
 /** Reads what the processes of a fleet use and do. */
 
-import { existsSync } from 'node:fs';
+import { appendFileSync, existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { loadavg } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { SETTLED_SECONDS } from '../../../functions/composing/cluster-state.ts';
@@ -33,7 +33,7 @@ const sumSeries = async (name: Component, series: RegExp): Promise<number> => {
   return sum(Array.from(text.matchAll(series), ([, count]) => Number(count)));
 };
 
-const countCompositions = (): Promise<number> => sumSeries('crossplane', CLUSTER_RECONCILES);
+export const countCompositions = (): Promise<number> => sumSeries('crossplane', CLUSTER_RECONCILES);
 
 /** Crossplane recomposes a cluster a minute after its last change, and then hourly. */
 export const waitUntilCalm = async ({ settings, check }: Fleet, size: number): Promise<void> => {
@@ -122,17 +122,29 @@ export const measureUsage = async (
   return usage;
 };
 
-/** Stores a figure to compare with, because a kept fleet cannot shrink to measure it again. */
-export const saveBaseline = ({ directory }: Fleet, baseline: object): Promise<void> =>
-  writeFile(join(directory, 'baseline.json'), JSON.stringify(baseline));
+const baselinePath = ({ directory, sources }: Fleet): string => join(directory, `baseline-${basename(sources)}.json`);
 
-export const loadBaseline = async <T>({ directory }: Fleet): Promise<T | undefined> => {
-  const file = join(directory, 'baseline.json');
+/** Stores a figure to compare with, because a kept fleet cannot shrink to measure it again. */
+export const saveBaseline = (fleet: Fleet, baseline: object): Promise<void> =>
+  writeFile(baselinePath(fleet), JSON.stringify(baseline));
+
+export const loadBaseline = async <T>(fleet: Fleet): Promise<T | undefined> => {
+  const file = baselinePath(fleet);
   return existsSync(file) ? JSON.parse(await readFile(file, 'utf8')) : undefined;
 };
 
-export const print = (what: string, value: number, unit: string, budget?: number): void =>
-  printMeasurement({ what, value, unit, ...omitUndefined({ budget }) });
+let measurementsFile: string | undefined;
+
+/** Makes `print` append each figure to this file too. */
+export const recordMeasurements = (file: string): void => {
+  measurementsFile = file;
+};
+
+export const print = (what: string, value: number, unit: string, budget?: number): void => {
+  const measurement = { what, value, unit, ...omitUndefined({ budget }) };
+  printMeasurement(measurement);
+  if (measurementsFile !== undefined) appendFileSync(measurementsFile, `${JSON.stringify(measurement)}\n`);
+};
 
 export const printUsage = (title: string, usage: Usage, runtimeGoal?: Usage['runtime']): void => {
   for (const name of COMPONENTS) {

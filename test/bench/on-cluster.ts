@@ -1,0 +1,49 @@
+/** Installs the operator for the benchmarks that need a Kubernetes cluster. */
+import assert from 'node:assert/strict';
+import {
+  freshCluster,
+  installChart,
+  onlyLocal,
+  publishEarlierRelease,
+  publishThisCommit,
+  runningImages,
+} from '../acceptance/releases.ts';
+import { connect } from '../cluster/cluster.ts';
+import { installOperator } from '../cluster/install.ts';
+import { allKinds, TEST_NAMESPACE_LABEL, type TestNamespace } from '../e2e/namespace.ts';
+import type { Measurement } from './function.ts';
+import { printMeasurement } from './print.ts';
+import { type Comparison, compareInTurns } from './turns.ts';
+
+export type Bench = () => Promise<readonly Measurement[]>;
+
+/** Shared by all benchmarks of a run. */
+let fresh: Promise<TestNamespace> | undefined;
+
+/** Helm also removes what only the other commit installs, such as an admission policy. */
+const switchTo = async (commit: string | undefined): Promise<void> => {
+  assert.equal(onlyLocal.skip, false, 'two commits can be compared only on the local cluster');
+  fresh ??= freshCluster();
+  const ns = await fresh;
+  // The clusters of the previous turn would still use the machine.
+  const previous = [allKinds.namespaces.plural, `--selector=${TEST_NAMESPACE_LABEL}`];
+  await ns.cluster.kubectl(['delete', ...previous, '--timeout=10m'], { timeoutMs: 610_000 });
+  await installChart(ns.cluster, await (commit === undefined ? publishThisCommit() : publishEarlierRelease(commit)));
+  console.log((await runningImages(ns))[0]);
+};
+
+export const onCluster =
+  (bench: Bench, comparison: Comparison | undefined): Bench =>
+  async () => {
+    if (comparison !== undefined) {
+      return compareInTurns(comparison, async (commit) => {
+        await switchTo(commit);
+        const measurements = await bench();
+        for (const measurement of measurements) printMeasurement(measurement);
+        return measurements;
+      });
+    }
+    // If this variable is set, the user already runs a controller for the namespaces with this prefix.
+    if (process.env.ETCD_OPERATOR_E2E_PREFIX === undefined) await installOperator(await connect());
+    return bench();
+  };
