@@ -13,6 +13,19 @@ export const contextOptions = ({ ca, certificate, key }: EtcdTls): SecureContext
   allowPartialTrustChain: true,
 });
 
+/** The controller keeps a cluster's buffers until its Secrets change, and never modifies them. */
+const digests = new WeakMap<Uint8Array, string>();
+
+const digestOfPart = (part: Uint8Array | undefined): string => {
+  if (part === undefined) return '';
+  const digest = digests.get(part) ?? hash('sha256', part, 'base64');
+  digests.set(part, digest);
+  return digest;
+};
+
+/** Identifies the CAs, the certificate and the key. */
+export const digestOf = ({ ca, certificate, key }: EtcdTls): string => [ca, certificate, key].map(digestOfPart).join();
+
 const contexts = new Map<string, WeakRef<SecureContext>>();
 const collected = new FinalizationRegistry<string>((id) => {
   if (contexts.get(id)?.deref() === undefined) contexts.delete(id);
@@ -20,7 +33,7 @@ const collected = new FinalizationRegistry<string>((id) => {
 
 /** The connections to a cluster's members share one context, which takes milliseconds and tens of KiB to create. */
 export const sharedContext = (tls: EtcdTls): SecureContext => {
-  const id = [tls.ca, tls.certificate, tls.key].map((part) => hash('sha256', part ?? '')).join();
+  const id = digestOf(tls);
   const present = contexts.get(id)?.deref();
   if (present !== undefined) return present;
   const context = createSecureContext(contextOptions(tls));

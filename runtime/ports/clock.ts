@@ -32,9 +32,14 @@ export const withTimeout = async <T>(
 ): Promise<T> => {
   const limit = new AbortController();
   const cancel = clock.after(ms, () => limit.abort());
+  // `AbortSignal.any` would leave the garbage collector a weak reference and a finalizer for every reconcile.
+  const follow = (): void => limit.abort(signal.reason);
+  if (signal.aborted) follow();
+  signal.addEventListener('abort', follow);
   try {
-    return await work(AbortSignal.any([signal, limit.signal]));
+    return await work(limit.signal);
   } finally {
+    signal.removeEventListener('abort', follow);
     cancel();
   }
 };

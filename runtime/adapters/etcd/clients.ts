@@ -1,5 +1,6 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { EtcdClients, EtcdEndpoint, EtcdMemberClient } from '../../ports/etcd.ts';
+import { digestOf } from '../tls-context.ts';
 import { createMemberClient, type MemberClientOptions } from './member-client.ts';
 import { createIdlePolicy } from './shared-channel.ts';
 
@@ -33,18 +34,8 @@ export const createEtcdClients = (options: MemberClientOptions = { idle: createI
   };
 };
 
-/**
- * The cache key is a digest so that it contains no passwords. Each part is length-prefixed to keep the encoding
- * unambiguous.
- */
+/** The key contains only digests of secrets. `auth.loginAt` is omitted because it does not affect the client's identity. */
 const cacheKey = ({ url, tls, auth, token }: EtcdEndpoint): string => {
-  const hash = createHash('sha256');
-  // `auth.loginAt` is omitted because it does not affect the client's identity.
-  const parts = [url, tls?.ca, tls?.certificate, tls?.key, tls?.serverName, auth?.username, auth?.password, token];
-  for (const part of parts) {
-    const bytes = part === undefined ? undefined : Buffer.from(part);
-    hash.update(bytes === undefined ? '-;' : `${bytes.length};`);
-    if (bytes !== undefined) hash.update(bytes);
-  }
-  return hash.digest('base64');
+  const secrets = [auth?.password, token].map((secret) => secret && hash('sha256', secret));
+  return JSON.stringify([url, tls && digestOf(tls), tls?.serverName, auth?.username, secrets]);
 };

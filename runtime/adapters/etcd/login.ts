@@ -4,8 +4,9 @@
  */
 
 import { type EtcdAuth, type EtcdEndpoint, EtcdError, type EtcdPasswordCheck } from '../../ports/etcd.ts';
-import { EtcdChannel, GrpcError } from './channel.ts';
+import { EtcdConnection } from './connection.ts';
 import { classifyGrpcError } from './errors.ts';
+import { GrpcError } from './grpc-error.ts';
 
 const AUTHENTICATE_MS = 5_000;
 /** A JWT is a few hundred characters long. The token must be valid in a header, because it is sent with every call. */
@@ -31,7 +32,7 @@ export class Login {
   }
 
   /** Concurrent calls share one login. */
-  token(wire: EtcdChannel): Token {
+  token(wire: EtcdConnection): Token {
     const { auth, token } = this.#endpoint;
     if (auth === undefined) return Promise.resolve(token);
     this.#token ??= this.#authenticate(wire, auth);
@@ -49,7 +50,7 @@ export class Login {
     return true;
   }
 
-  async #authenticate(wire: EtcdChannel, auth: EtcdAuth): Token {
+  async #authenticate(wire: EtcdConnection, auth: EtcdAuth): Token {
     try {
       const token = await logInAtMemberOrVoter(wire, auth);
       this.#isSigned = token.split('.').length === 3;
@@ -80,7 +81,7 @@ const isTokenRejection = (failure: unknown): boolean =>
   ['InvalidAuth', 'AuthRequired'].includes(classifyGrpcError(failure, true).reason) &&
   !failure.details.includes('authentication failed');
 
-const logInAtMemberOrVoter = async (wire: EtcdChannel, auth: EtcdAuth): Promise<string> => {
+const logInAtMemberOrVoter = async (wire: EtcdConnection, auth: EtcdAuth): Promise<string> => {
   try {
     return await logIn(wire, auth);
   } catch (failure) {
@@ -95,7 +96,7 @@ const logInAtMemberOrVoter = async (wire: EtcdChannel, auth: EtcdAuth): Promise<
 const logInAtVoter = async (auth: EtcdAuth, learnerError: GrpcError): Promise<string> => {
   let failure: unknown = learnerError;
   for (const endpoint of auth.loginAt?.() ?? []) {
-    const voter = new EtcdChannel(endpoint);
+    const voter = new EtcdConnection(endpoint);
     try {
       return await logIn(voter, auth);
     } catch (cause) {
@@ -111,14 +112,14 @@ const logInAtVoter = async (auth: EtcdAuth, learnerError: GrpcError): Promise<st
 };
 
 /** Has its own deadline because it is shared by calls with different deadlines. */
-const logIn = async (wire: EtcdChannel, { username, password }: EtcdAuth): Promise<string> => {
+const logIn = async (wire: EtcdConnection, { username, password }: EtcdAuth): Promise<string> => {
   const { answer } = await wire.unary<{ token: string }>(
     'Auth',
     'Authenticate',
     { name: username, password },
     { token: undefined, deadline: new Date(Date.now() + AUTHENTICATE_MS), onStarted: () => undefined },
   );
-  // gRPC would reject an invalid token with an error that quotes it.
+  // The transport may reject an invalid token with an error that quotes it.
   if (!USABLE_TOKEN.test(answer.token))
     throw new GrpcError({ code: 13, details: 'etcd returned no usable auth token' });
   return answer.token;

@@ -8,6 +8,8 @@ const FIXED64 = 1;
 const BYTES = 2;
 const FIXED32 = 5;
 
+const utf8 = new TextDecoder();
+
 export type MessageFields = {
   /** Undefined if the field is absent, which in proto3 can also mean 0. */
   number(field: number): bigint | undefined;
@@ -68,7 +70,7 @@ export const parseMessageFields = (message: Uint8Array, maxFields = MAX_FIELDS):
     number: (field) => numbers.get(field),
     text: (field) => {
       const bytes = strings.get(field);
-      return bytes === undefined ? undefined : new TextDecoder().decode(bytes);
+      return bytes === undefined ? undefined : utf8.decode(bytes);
     },
     message: (field) => {
       const bytes = strings.get(field);

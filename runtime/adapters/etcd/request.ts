@@ -3,9 +3,11 @@
  * or when the client is closed. Every failure is thrown as an EtcdError.
  */
 
-import { EtcdError } from '../../ports/etcd.ts';
-import { type EtcdChannel, GrpcError, type InFlightRequest, type ServiceName, toGrpcError } from './channel.ts';
+import { type EtcdEndpoint, EtcdError } from '../../ports/etcd.ts';
+import { EtcdChannel, type ServiceName } from './channel.ts';
+import type { EtcdConnection, InFlightRequest } from './connection.ts';
 import { classifyGrpcError, tlsCause } from './errors.ts';
+import { GrpcError, toGrpcError } from './grpc-error.ts';
 import type { Login, Token } from './login.ts';
 import type { MessageFields } from './message-fields.ts';
 import type { SharedChannel } from './shared-channel.ts';
@@ -13,6 +15,7 @@ import type { SharedChannel } from './shared-channel.ts';
 /** State shared by all requests of one client. */
 export type Session = {
   readonly url: string;
+  readonly endpoint: EtcdEndpoint;
   readonly sharedChannel: SharedChannel;
   readonly login: Login;
   /** Aborted when the client is closed. */
@@ -80,11 +83,13 @@ export async function* requestStream<TMessage, T>(
   const { login } = session;
   const { deadlineMs } = operation;
   const call = new Call(session, operation);
+  let channel: EtcdChannel | undefined;
   let received = false;
   let timedOut = false;
 
   async function* pieces(token: Token): AsyncGenerator<TMessage, void, undefined> {
-    const stream = await call.wire.stream<TMessage>(service, method, request, await call.wait(token));
+    channel ??= new EtcdChannel(session.endpoint);
+    const stream = await channel.stream<TMessage>(service, method, request, await call.wait(token));
     call.onStarted(stream);
     const onIdle = () => {
       timedOut = true;
@@ -111,6 +116,7 @@ export async function* requestStream<TMessage, T>(
   } finally {
     call.cancel();
     call.end();
+    channel?.close();
   }
 }
 
@@ -132,11 +138,11 @@ async function* withIdleTimeout<TMessage>(pieces: AsyncIterable<TMessage>, ms: n
 /** The lifetime of one call, during which it holds a reference to the shared connection. */
 class Call {
   readonly deadline: Date;
-  readonly wire: EtcdChannel;
+  readonly wire: EtcdConnection;
   readonly #session: Session;
   readonly #operation: Operation;
-  /** The caller's signal combined with the client's close signal. */
-  readonly #signal: AbortSignal;
+  /** The client's close signal and the caller's. They are not combined, because `AbortSignal.any` is slow. */
+  readonly #signals: readonly AbortSignal[];
   #sent: InFlightRequest | undefined;
   #broken = false;
 
@@ -151,33 +157,33 @@ class Call {
     this.#session = session;
     this.#operation = operation;
     this.deadline = new Date(Date.now() + deadlineMs);
-    this.#signal = signal === undefined ? closed : AbortSignal.any([signal, closed]);
+    this.#signals = signal === undefined ? [closed] : [closed, signal];
     this.wire = sharedWire.acquire();
-    this.#signal.addEventListener('abort', this.cancel, { once: true });
+    for (const each of this.#signals) each.addEventListener('abort', this.cancel);
   }
 
-  /** Cancels the most recent request. */
+  /** Cancels the most recent request, or the wait for its token. */
   readonly cancel = (): void => this.#sent?.cancel();
 
   onStarted(sent: InFlightRequest): void {
     this.#sent = sent;
-    if (this.#signal.aborted) sent.cancel();
+    if (this.#signals.some(({ aborted }) => aborted)) sent.cancel();
   }
 
   /** Waits for the token. Rejects at the deadline or on cancellation. */
   async wait(token: Token): Token {
+    // Without a password there is no login to wait for.
+    if (this.#session.endpoint.auth === undefined) return token;
     const aborted = Promise.withResolvers<never>();
     const timer = setTimeout(
       () => aborted.reject(new GrpcError({ code: 4, details: 'timed out waiting for an auth token' })),
       this.deadline.getTime() - Date.now(),
     );
-    const onAbort = () => aborted.reject(new GrpcError({ code: 1, details: 'cancelled' }));
-    this.#signal.addEventListener('abort', onAbort, { once: true });
+    this.onStarted({ cancel: () => aborted.reject(new GrpcError({ code: 1, details: 'cancelled' })) });
     try {
       return await Promise.race([token, aborted.promise]);
     } finally {
       clearTimeout(timer);
-      this.#signal.removeEventListener('abort', onAbort);
     }
   }
 
@@ -188,7 +194,7 @@ class Call {
   }
 
   end(): void {
-    this.#signal.removeEventListener('abort', this.cancel);
+    for (const each of this.#signals) each.removeEventListener('abort', this.cancel);
     this.#session.sharedChannel.release(this.wire, this.#broken);
   }
 }

@@ -147,7 +147,7 @@ export const createObjectStore = <T extends KubeObject>(
   return {
     get: (namespace, name) => entries.get(`${namespace}/${name}`)?.object,
     list: () => Array.from(entries.values(), (entry) => entry.object),
-    byIndex: (key) => Array.from(index.at(key), (entry) => entry.object),
+    byIndex: (key) => [...index.at(key)].map((entry) => entry.object),
     onChange: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);

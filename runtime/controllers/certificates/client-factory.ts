@@ -31,6 +31,8 @@ type ClusterConnection = {
   readonly cluster: ClusterName;
   /** Undefined until the cluster's Secrets have been read. */
   access: Access | undefined;
+  /** What `access`, `bundles` and `certificates` were derived from. Cached objects are replaced, never modified. */
+  inputs: readonly unknown[];
   /** The index of the credentials in use. An index past the end means that etcd has rejected all of them. */
   loginIndex: number;
   /** The members that serve clients. */
@@ -51,6 +53,9 @@ const servesTls = ({ config, tlsName }: MemberEndpoint): boolean =>
 
 const digest = ({ tls }: Access): string =>
   [tls?.ca, tls?.certificate].map((part) => (part === undefined ? '' : Buffer.from(part).toString('base64'))).join();
+
+const areIdentical = (a: readonly unknown[], b: readonly unknown[]): boolean =>
+  a.length === b.length && a.every((item, index) => item === b[index]);
 
 /**
  * The maximum number of CA bundles to try with a member. Each costs a connection, and all of them may fail. There are
@@ -79,6 +84,7 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
     const fresh: ClusterConnection = {
       cluster,
       access: undefined,
+      inputs: [],
       loginIndex: 0,
       voters: [],
       dialledURLs: new Set(),
@@ -141,10 +147,12 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       if (names.length === 0) secrets.forget(key);
       // Look this up after the await, because the cluster may have been forgotten in the meantime.
       const connection = findOrAdd(cluster);
+      connection.loginIndex = 0;
+      const inputs = [quorum?.spec, ...[...views].flatMap(([name, view]) => [name, ...Object.values(view)])];
+      if (areIdentical(inputs, connection.inputs)) return connection.certificates;
       const before = connection.access;
       connection.certificates = observedCertificates(cluster.name, quorum?.spec.tls, views, read);
       connection.access = buildAccess(cluster.name, quorum?.spec, views, connection.certificates, read);
-      connection.loginIndex = 0;
       if (before !== undefined && digest(before) !== digest(connection.access)) {
         // Close the clients with the old certificate, whose connections would otherwise stay open until the idle
         // timeout.
@@ -154,6 +162,7 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       const server = connection.certificates.find(({ role }) => role === 'server');
       const lists = server === undefined ? [] : partitionBySubject(trustedCAs(server));
       connection.bundles = lists.slice(0, MAX_CA_BUNDLES).map((list) => Buffer.from(trustBundle(list)));
+      connection.inputs = inputs;
       return connection.certificates;
     },
     client: (cluster, pod) => {

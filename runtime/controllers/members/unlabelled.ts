@@ -31,8 +31,8 @@ const listUnselectedPods = ({ caches }: ControllerContext, cluster: ClusterName)
   const labels = memberSelector(cluster.name);
   return caches.pods
     .byIndex(clusterKey(cluster))
-    .flatMap(({ metadata: { name, uid, labels: present, ...more } }) =>
-      more.deletionTimestamp !== undefined ||
+    .flatMap(({ metadata: { name, uid, labels: present, deletionTimestamp } }) =>
+      deletionTimestamp !== undefined ||
       present?.[LABELS.role] === SEED_ROLE ||
       Object.entries(labels).every(([key, value]) => present?.[key] === value)
         ? []
