@@ -6,6 +6,7 @@
 import type { Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { activeAlarms } from '../core/cluster/alarms.ts';
+import type { Observed } from '../core/cluster/observed.ts';
 import type { Step } from '../core/cluster/steps.ts';
 import { isAction } from '../core/cluster/steps.ts';
 import type { Setback } from '../core/evaluate.ts';
@@ -23,6 +24,7 @@ import { executeStep } from './execute.ts';
 import { observe } from './observe-cluster.ts';
 import { planChecked } from './preflight.ts';
 import { incarnationKey } from './process-state.ts';
+import { createRest, type Rest } from './rest.ts';
 import { errorType, withCallSpans } from './tracing/call-spans.ts';
 import { type ChangeEnd, createChangeTracer } from './tracing/change-trace.ts';
 import {
@@ -41,6 +43,8 @@ export type ReconcileResult = {
   readonly reason?: Reason | undefined;
   /** The delay before the next reconcile. Zero requeues immediately. */
   readonly requeueAfterMs: number;
+  /** The observation, if it was not planned because the cluster is at rest. `decision` is then an earlier one. */
+  readonly unplanned?: Observed;
 };
 
 /**
@@ -63,12 +67,14 @@ type ReconcileState = StatusState & {
   /** The `clock.elapsed` time at which the current brief wait began. */
   waitingSince?: number | undefined;
   setbacks: readonly Setback[];
+  readonly rest: Rest;
 };
 
 /** A reconcile whose step has been planned. */
 type PlannedReconcile = {
   /** Records each write as a span in the reconcile's trace. */
   readonly ctx: ControllerContext;
+  readonly observed: Observed;
   readonly decision: Decision;
   readonly state: ReconcileState;
   readonly signal: AbortSignal;
@@ -88,10 +94,11 @@ const reasonOf = (step: Step): Reason | undefined => ('reason' in step ? step.re
  * Tracks the highest revision of each member whose identity is verified. Unverified members are skipped because the
  * revision of another cluster's data must never become a volume's revision floor.
  */
-const trackRevisions = (ctx: ControllerContext, { clusterState }: Decision): void => {
-  const { observed } = clusterState;
-  for (const { pod, identity } of clusterState.occupied) {
-    if (pod?.etcd.known !== true || identity.is !== 'verified') continue;
+const trackRevisions = (ctx: ControllerContext, { clusterState }: Decision, observed: Observed): void => {
+  const pods = observed.members.flatMap((member) => member.pods);
+  for (const slot of clusterState.occupied) {
+    const pod = pods.find(({ uid }) => uid === slot.pod?.uid);
+    if (pod?.etcd.known !== true || slot.identity.is !== 'verified') continue;
     const { revision, clusterId } = pod.etcd.value;
     const incarnation = incarnationKey(observed.namespace, pod.name);
     if (revision > (ctx.state.revisions.get(incarnation) ?? 0n)) ctx.state.revisions.set(incarnation, revision);
@@ -111,11 +118,13 @@ const recheckDelayMs = ({ holds }: Decision, resyncMs: number): number => {
 };
 
 /** Records in the status why there is nothing to do, and requeues when a hold or a status update is due. */
-const recordIdle = async ({ ctx, decision, state, signal, resyncMs }: PlannedReconcile): Promise<ReconcileResult> => {
+const recordIdle = async (planned: PlannedReconcile): Promise<ReconcileResult> => {
+  const { ctx, observed, decision, state, signal, resyncMs } = planned;
   const quietMs = state.waitingSince === undefined ? 0 : state.waitingSince + BRIEF_WAIT_MS - ctx.clock.elapsed();
   const dueMs = quietMs > 0 ? quietMs : await updateStatus(ctx, decision, state, signal);
   state.lastStep = '';
   state.repeats = 0;
+  if (decision.step.do === 'Settled' && dueMs === undefined) state.rest.begin(observed, decision);
   const delayMs = recheckDelayMs(decision, resyncMs());
   const isVetoed = decision.holds.some(({ reason }) => reason === 'InvariantBroken');
   return {
@@ -245,6 +254,7 @@ export const createReconciler = (
       reportedClusterProblems: new Set(),
       leader: undefined,
       setbacks: [],
+      rest: createRest(),
     };
     states.set(key, fresh);
     return fresh;
@@ -260,25 +270,35 @@ export const createReconciler = (
   const dispatchStep = async (
     tracedCtx: ControllerContext,
     cluster: ClusterName,
+    observed: Observed,
     decision: Decision,
     signal: AbortSignal,
   ): Promise<ReconcileResult> => {
     const key = clusterKey(cluster);
     const state = stateOf(key);
     const { step } = decision;
-    trackRevisions(ctx, decision);
+    trackRevisions(ctx, decision, observed);
     trackLeader(decision, state);
     const isBriefWait = step.do === 'Wait' && step.isBrief === true;
     state.waitingSince = isBriefWait ? (state.waitingSince ?? ctx.clock.elapsed()) : undefined;
     const fields = { cluster: key, rule: decision.rule, step: step.do, seen: decision.sketch };
-    const planned: PlannedReconcile = { ctx: tracedCtx, decision, state, signal, fields, resyncMs };
+    const planned: PlannedReconcile = { ctx: tracedCtx, observed, decision, state, signal, fields, resyncMs };
     state.setbacks = decision.setbacks;
     return await (isAction(step) ? runStep(planned) : recordIdle(planned));
   };
 
   const run = async (cluster: ClusterName, signal: AbortSignal): Promise<ReconcileResult> => {
-    const { setbacks } = stateOf(clusterKey(cluster));
-    const decision = await planChecked(ctx, await observe(ctx, cluster, signal), { setbacks }, signal);
+    const { setbacks, rest } = stateOf(clusterKey(cluster));
+    const observed = await observe(ctx, cluster, signal);
+    const earlier = rest.continueWith(observed);
+    if (earlier !== undefined) {
+      trackRevisions(ctx, earlier, observed);
+      // These two depend on more than the observation.
+      await recordNamespace(ctx, observed, signal);
+      await ownership.ensure(observed, signal);
+      return { decision: earlier, outcome: 'idle', requeueAfterMs: resyncMs(), unplanned: observed };
+    }
+    const decision = await planChecked(ctx, observed, { setbacks }, signal);
     const since = { now: ctx.clock.now(), elapsed: ctx.clock.elapsed() };
     const nowMs = (): number => since.now + ctx.clock.elapsed() - since.elapsed;
     const calls: FinishedSpan[] = [];
@@ -287,7 +307,7 @@ export const createReconciler = (
     const recordTrace = (of: { decision: Decision; outcome: string }, error?: string): Promise<void> =>
       tracer.recordReconcile(cluster, { ...of, startMs: since.now, endMs: nowMs(), calls, error }, signal);
     try {
-      const result = await dispatchStep(tracedCtx, cluster, decision, signal);
+      const result = await dispatchStep(tracedCtx, cluster, observed, decision, signal);
       await recordTrace(result, result.outcome === 'refused' ? result.reason : undefined);
       await recordNamespace(ctx, decision.clusterState.observed, signal);
       return result;

@@ -52,6 +52,7 @@ import { createFakeNetwork, type FakeNetwork } from '../fakes/fake-network.ts';
 import { type Platform, SLOW_PLATFORM } from '../fakes/fake-platform.ts';
 import { findUntrustedCertificates, fingerprintOf } from './security/presented-certificates.ts';
 import { watchPastChanges } from './status/past-changes.ts';
+import { findMissedWork } from './unplanned.ts';
 
 export const NAMESPACE = 'team-a';
 export const CLUSTER = 'demo';
@@ -593,6 +594,7 @@ export const createHarness = ({
         if (crashed || result === undefined) return undefined;
         last = result;
         enqueue(result.requeueAfterMs);
+        for (const missed of await findMissedWork(ctx, result)) violations.push(`not planned, but due: ${missed}`);
         const { decision, outcome } = result;
         steps.set(decision.step.do, (steps.get(decision.step.do) ?? 0) + 1);
         const detail = 'message' in decision.step ? ` (${decision.step.message})` : '';
