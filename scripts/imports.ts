@@ -24,6 +24,7 @@ const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> 
     'crds',
   ],
   'runtime/core/': [
+    'at-rest.ts',
     'step-traits.ts',
     'report',
     'departures.ts',
@@ -64,6 +65,7 @@ const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> 
     'event-handlers.ts',
     'watches.ts',
     'reconcile.ts',
+    'rest.ts',
     'preflight.ts',
     'rollout-limit.ts',
     'stale-status.ts',
@@ -96,6 +98,7 @@ const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> 
     'template-hash.ts',
     'context.ts',
     'process-state.ts',
+    'silent-nodes.ts',
     'manager',
   ],
   'kubectl/': [

@@ -5,6 +5,7 @@ import type { Latencies } from '../core/cluster/latency.ts';
 import type { CompactionStats, Observed, WrittenEntries } from '../core/cluster/observed.ts';
 import { createStatusThrottle } from '../core/report/status-throttle.ts';
 import type { KubeObject, Stored } from '../ports/kube.ts';
+import { createSilentNodes, type SilentNodes } from './silent-nodes.ts';
 
 export type ProcessState = {
   /**
@@ -29,6 +30,7 @@ export type ProcessState = {
    * to unblock them.
    */
   readonly unresponsive: Map<string, WrittenEntries>;
+  readonly silentNodes: SilentNodes;
   /**
    * The cached authentication status of each cluster and when it was fetched, by `clusterKey`. The query goes
    * through the Raft log, so a cluster in steady state must not be queried on every reconcile.
@@ -63,6 +65,7 @@ export const createProcessState = (): ProcessState => ({
   latencies: new Map(),
   cpuUse: new Map(),
   unresponsive: new Map(),
+  silentNodes: createSilentNodes(),
   authStatusCache: new Map(),
   fullNames: new Set(),
   deleted: new Set(),

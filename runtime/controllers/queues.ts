@@ -1,6 +1,7 @@
 /** Creates the work queues: one for clusters, and one for each other kind that has its own reconciler. */
 
 import type { WatchCache } from '../adapters/kube/watch-cache.ts';
+import { isNodeUnavailable } from '../core/repair/lost-nodes.ts';
 import { isKubeError, type KubeObject } from '../ports/kube.ts';
 import { type ControllerContext, isClusterDeleted, parseClusterKey } from './context.ts';
 import { reconcileDefrag } from './defragmentation/defrags.ts';
@@ -100,7 +101,8 @@ const createClusterQueue = (ctx: ReconcileContext, metrics: Metrics, workers: nu
       if (outcome === 'vetoed') metrics.vetoes.inc();
       // An applied step is progress, even if the next one looks the same.
       if (outcome === 'applied') polling.forget(key);
-      const delayMs = polling.backOff(key, `${outcome} ${rule} ${reason} ${observed}`, requeueAfterMs);
+      const hasLostNode = decision.clusterState.occupied.some(({ pod }) => isNodeUnavailable(pod?.host));
+      const delayMs = polling.backOff(key, `${outcome} ${rule} ${reason} ${observed}`, requeueAfterMs, hasLostNode);
       log.debug({ cluster: key, rule, step, seen: observed, outcome, againMs: delayMs }, 'pass');
       return delayMs;
     }),

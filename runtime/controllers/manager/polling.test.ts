@@ -35,3 +35,16 @@ test('the first polls of a large fleet are spread over the interval', () => {
   const delay = (size: number, waitedMs: number) => fleet(size, waitedMs).backOff('shop/c0', 'stuck', 120_000);
   assert.deepEqual([delay(1_000, 0), delay(1_000, 60_000), delay(3, 0)], [70_000, 120_000, 120_000]);
 });
+
+test('clusters that only wait for a lost node share about 16 polls a second, and delay no other cluster', () => {
+  const polling = fleet(1_000, 0);
+  const delay = (n: number, wantedMs: number, hasLostNode: boolean) =>
+    polling.backOff(`shop/c${n}`, 'stuck', wantedMs, hasLostNode);
+  assert.equal(delay(0, 2_000, true), 2_000);
+  for (let n = 0; n < 500; n += 1) delay(n, 2_000, true);
+  assert.equal(delay(0, 2_000, true), 30_000);
+  assert.equal(delay(0, 200, true), 200, 'its member is being replaced');
+  assert.equal(delay(1, 2_000, false), 2_000, 'its node is back');
+  polling.forget('shop/c2');
+  assert.equal(delay(3, 2_000, true), 497 * 60);
+});

@@ -78,14 +78,15 @@ describe('the work queue', () => {
     assert.deepEqual(started, ['a@0', 'b@0', 'c@0']);
   });
 
-  test('is fair: a key that always requeues goes behind the others', async () => {
-    const { queue, started, settle, finish } = setup({ workers: 1 });
-    for (const key of ['greedy', 'b', 'c']) queue.enqueue(key);
+  test('lets a key finish a few steps in a row, but one that always requeues goes behind the others', async () => {
+    const { queue, started, outcomes, settle, finish } = setup({ workers: 1 });
+    for (const key of ['busy', 'b', 'c']) queue.enqueue(key);
     await settle();
-    await finish('greedy', 0);
+    for (let n = 0; n < 4; n++) await finish('busy', 0);
     await finish('b');
     await finish('c');
-    assert.deepEqual(started, ['greedy@0', 'b@0', 'c@0', 'greedy@0']);
+    assert.deepEqual(started, ['busy@0', 'busy@0', 'busy@0', 'busy@0', 'b@0', 'c@0', 'busy@0']);
+    assert.equal(outcomes.length, 6);
   });
 
   test('uses the earliest of several requested times', async () => {

@@ -67,6 +67,11 @@ export type WorkQueue = {
  */
 const MIN_RETRY_DELAY_MS = 1000;
 const MAX_BACKOFF_MS = 60_000;
+/**
+ * How many reconciles in a row a key gets if each asks for the next at once. When all clusters need the same few steps,
+ * as after the loss of a zone, going to the back after each would let none of them finish before the last round.
+ */
+const MAX_IN_A_ROW = 4;
 
 type Item = {
   key: string;
@@ -91,7 +96,7 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
     options.backOffMs ??
     ((failures: number) => Math.min(MAX_BACKOFF_MS, 500 * 2 ** (failures - 1)) * (0.8 + 0.2 * random()));
   const items = new Map<string, Item>();
-  /** Holds the items that are due. A requeued key goes to the back, so no key starves. */
+  /** Holds the items that are due. A key that has had its turn goes to the back, so no key starves. */
   const shares = createWorkerShares<Item>(workers);
   const running = new Map<Item, Promise<void>>();
   const stopping = new AbortController();
@@ -120,7 +125,7 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
     });
   };
 
-  const run = async (item: Item, waitedMs: number, started: number): Promise<void> => {
+  const run = async (item: Item, waitedMs: number, started: number, inARow = 1): Promise<void> => {
     let error: unknown;
     let failed = false;
     let requeueAfterMs: number | undefined;
@@ -131,6 +136,15 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
       error = thrown;
     }
     const ended = clock.elapsed();
+    if (requeueAfterMs === 0 && inARow < MAX_IN_A_ROW && !item.forgotten && !stopping.signal.aborted) {
+      Object.assign(item, { failures: 0, notBefore: 0, dueAt: undefined, runningSince: ended });
+      try {
+        options.onOutcome?.({ key: item.key, waitedMs, ranMs: ended - started, failures: 0 });
+      } finally {
+        await run(item, 0, ended, inARow + 1);
+      }
+      return;
+    }
     item.runningSince = undefined;
     running.delete(item);
     shares.release(item);

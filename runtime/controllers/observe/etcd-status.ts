@@ -11,8 +11,11 @@ import { EtcdError, type EtcdMemberClient, type EtcdMembership } from '../../por
 import { type ClusterName, type ControllerContext, clusterKey, type MemberEndpoint } from '../context.ts';
 
 export const STATUS_DEADLINE_MS = 1_000;
-/** The deadline for a terminating Pod, which probably will not respond and would otherwise delay every reconcile. */
-const TERMINATING_DEADLINE_MS = 150;
+/**
+ * The deadline for a Pod that is terminating or on a silent node, which probably will not respond and would otherwise
+ * delay every reconcile.
+ */
+const SHORT_DEADLINE_MS = 150;
 const MAX_HEALTHY_DEADLINE_MS = 5_000;
 const DEADLINE_MS_PER_CLUSTER = 10;
 /** The deadline for requests that need a quorum. */
@@ -91,31 +94,44 @@ export const withMetrics = (
   return Promise.all(members.map(async (member) => ({ ...member, pods: await Promise.all(member.pods.map(ofPod)) })));
 };
 
+type ProbedPod = {
+  readonly pod: MemberEndpoint;
+  readonly container: string;
+  readonly deleting: boolean;
+  readonly ready: boolean;
+  /** The name of its node, if Kubernetes reports that as unavailable. */
+  readonly unavailableNode: string | undefined;
+};
+
 /**
  * Requests the status of the member in a Pod. If it did not respond in the last reconcile, both of its ports are
- * queried in parallel, so that a member on a failed node costs one timeout per reconcile instead of two.
+ * queried in parallel, so that a member on a failed node costs one timeout per reconcile instead of two. After a short
+ * deadline that is left to {@link withMetrics}, so that a survivor of a quorum loss is not overlooked.
  */
 export const probeMember = async (
   ctx: ControllerContext,
   cluster: ClusterName,
-  {
-    pod,
-    container,
-    deleting,
-    ready,
-  }: { readonly pod: MemberEndpoint; readonly container: string; readonly deleting: boolean; readonly ready: boolean },
+  { pod, container, deleting, ready, unavailableNode }: ProbedPod,
   signal: AbortSignal,
 ): Promise<Pick<ObservedPod, 'etcd' | 'metrics' | 'entries' | 'tlsFailure'>> => {
-  const entries = ctx.state.unresponsive.get(container);
+  const { unresponsive, silentNodes } = ctx.state;
+  const entries = unresponsive.get(container);
+  const isShort =
+    deleting || (!ready && unavailableNode !== undefined && silentNodes.isSilent(unavailableNode, ctx.clock.elapsed()));
   const deadlineMs = ready && entries === undefined ? healthyDeadlineMs(ctx, cluster) : STATUS_DEADLINE_MS;
   const [{ etcd, error }, metrics] = await Promise.all([
-    requestStatus(ctx, cluster, pod, signal, deleting ? TERMINATING_DEADLINE_MS : deadlineMs),
-    entries === undefined || deleting ? undefined : fetchMetrics(ctx, pod.ip, signal),
+    requestStatus(ctx, cluster, pod, signal, isShort ? SHORT_DEADLINE_MS : deadlineMs),
+    entries === undefined || isShort ? undefined : fetchMetrics(ctx, pod.ip, signal),
   ]);
+  if (unavailableNode !== undefined) {
+    if (etcd.known || metrics?.known === true) silentNodes.record(unavailableNode, 'responded', ctx.clock.elapsed());
+    else if (!isShort && error instanceof EtcdError && error.reason === 'Timeout')
+      silentNodes.record(unavailableNode, 'timedOut', ctx.clock.elapsed());
+  }
   // Entries for containers that exited without responding are never removed, so clear the map when it grows large.
-  if (ctx.state.unresponsive.size > MAX_UNRESPONSIVE) ctx.state.unresponsive.clear();
-  if (etcd.known && !isBehind(etcd.value)) ctx.state.unresponsive.delete(container);
-  else if (entries === undefined) ctx.state.unresponsive.set(container, NO_ENTRIES);
+  if (unresponsive.size > MAX_UNRESPONSIVE) unresponsive.clear();
+  if (etcd.known && !isBehind(etcd.value)) unresponsive.delete(container);
+  else if (entries === undefined) unresponsive.set(container, NO_ENTRIES);
   const check = { container, now: ctx.clock.elapsed(), error };
   const call = { signal, deadlineMs: STATUS_DEADLINE_MS };
   const tlsFailure = deleting ? undefined : await ctx.clientFactory.probeTls(cluster, pod, check, call);

@@ -138,6 +138,7 @@ export const observedPod = async (
             container: container.id,
             deleting,
             ready: isReady(pod),
+            unavailableNode: host === undefined || host.is === 'ready' ? undefined : node,
           },
           signal,
         );

@@ -9,13 +9,14 @@ import { buildComponents, type Components } from './components.ts';
 import { install, kubectl } from './install.ts';
 import { kubeconfigPath } from './layout.ts';
 import { readSettings, type Settings } from './settings.ts';
-import { countCompositions } from './usage.ts';
 import { waitForCount } from './wait.ts';
 
 export type Fleet = Components & {
   readonly directory: string;
   /** The checkout whose operator runs. */
   readonly sources: string;
+  /** Whether another one ran before. */
+  readonly hasSwitched: boolean;
   readonly settings: Settings;
   readonly kube: Kube;
   readonly clusters: WatchCache<EtcdCluster>;
@@ -39,11 +40,17 @@ export const openFleet = async (directory: string, sources: string): Promise<Fle
   const waitFor: Fleet['waitFor'] = (what, wanted, count) =>
     waitForCount(what, wanted, () => components.check().then(count));
   await waitFor('caches to sync', 2, () => Number(clusters.hasSynced()) + Number(quorums.hasSynced()));
-  if (installation.hasSwitched) {
-    // The runtime could lose its Lease if it started meanwhile.
-    await waitFor('compositions', clusters.list().length, countCompositions);
-  }
-  return { ...components, directory, sources, settings, kube, clusters, quorums, waitFor };
+  return {
+    ...components,
+    directory,
+    sources,
+    hasSwitched: installation.hasSwitched,
+    settings,
+    kube,
+    clusters,
+    quorums,
+    waitFor,
+  };
 };
 
 /** The Deployment's memory limit is meant for about 100 clusters. */
