@@ -92,6 +92,7 @@ class Session {
     }
     // With TLS 1.3, a member rejects the client's certificate only after the client has completed its handshake.
     this.#http2.once('remoteSettings', () => {
+      if (this.#http2.destroyed) return;
       this.#http2.setLocalWindowSize(WINDOW_BYTES);
       const waiting = this.#waiting ?? [];
       this.#waiting = undefined;
@@ -150,7 +151,7 @@ class Session {
     let isAnswered = true;
     this.#pings ??= setInterval(() => {
       if (!isAnswered) return this.#destroy();
-      if (this.#waiting !== undefined || this.#http2.destroyed) return;
+      if (this.#waiting !== undefined || !this.isUsable) return;
       isAnswered = false;
       this.#http2.ping((error) => {
         isAnswered = error === null;
