@@ -1,124 +1,88 @@
-/** Causes the problem behind each alert where possible, runs the commands of its runbook, and prints their output. */
+/** Follows the runbooks on each kind of cluster while a client writes, and prints what their commands show. */
+
 import assert from 'node:assert/strict';
-import { type TestContext, test } from 'node:test';
-import { ensureBucket } from '../e2e/bucket.ts';
-import { createDocsRunner, readShellBlocks } from '../e2e/docs-runner.ts';
-import { condition, etcdCluster, getCluster, podOf, ready } from '../e2e/etcd-cluster.ts';
+import { describe, test } from 'node:test';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import { searchPodName } from '../../api/names.ts';
+import { applyMergePatch } from '../../kubectl/util/merge-patch.ts';
+import { ALL, KINDS, type Kind, README_BACKUP } from '../controllers/advice/clusters.ts';
+import { type Bucket, ensureBucket } from '../e2e/bucket.ts';
+import { SLOW } from '../e2e/disaster.ts';
+import { createDocsRunner } from '../e2e/docs-runner.ts';
+import { edit, etcdCluster, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
-import { issuedBy, issuers } from '../e2e/issuers.ts';
-import { connected, inNamespace, type TestNamespace } from '../e2e/namespace.ts';
+import { allKinds, connected, inNamespace, withDiagnostics } from '../e2e/namespace.ts';
+import { keySecret } from '../e2e/secured-cluster.ts';
+import { object } from './migrate/sources.ts';
+import { NOT_FOLLOWED, readCommands } from './runbooks/commands.ts';
+import { INCIDENTS, QUOTA_BYTES } from './runbooks/incidents.ts';
+import { openSession, readClientSettings, type Session, whileWriting } from './runbooks/session.ts';
 
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'needs the local cluster';
-const timeout = { deadlineMs: 300_000 };
-const names = { SCHEDULE: 'demo', MEMBER: 'demo-1' };
+const commands = await readCommands();
 
-const openRunbookSession = async (ns: TestNamespace, t: TestContext) => {
-  const reader = await createDocsRunner(ns);
-  t.after(() => reader[Symbol.asyncDispose]());
-  const run = async (script: string, more = {}): Promise<string> => {
-    const printed = await reader.run(script, { names: { ...names, ...more } });
-    t.diagnostic(`${script}${printed.split('\n').slice(-30).join('\n')}`);
-    return printed;
-  };
-  return {
-    reader,
-    run,
-    follow: async (runbook: string, heading: string, more = {}) =>
-      run((await readShellBlocks(`runbooks/${runbook}.md`, heading)).join(''), more),
-    until: (type: string, wanted: Parameters<typeof condition>[2]) =>
-      condition(() => getCluster(ns, 'demo'), type, wanted, timeout),
-  };
+/** Every kind gets what the runbooks need: the README's backups with encryption, and a quota that is soon reached. */
+const specOf = (kind: Kind, bucket: Bucket): Partial<EtcdClusterSpec> => {
+  const destination = { s3: bucket.location, encryption: { keySecretRef: { name: 'backup-keys' } } };
+  const additions = { options: { quotaBackendBytes: QUOTA_BYTES } };
+  return { ...applyMergePatch(KINDS[kind], additions), backup: { ...README_BACKUP, destination } };
 };
 
-test(
-  'a cluster that cannot start, and then cannot store its snapshots',
-  { skip },
-  inNamespace('unfinished', async (ns, t) => {
-    const { follow, until } = await openRunbookSession(ns, t);
-    await ns.apply(etcdCluster('demo', { replicas: 1, nodeSelector: { disk: 'none' } }));
-    await eventually(
-      'the cause is known',
-      async () => assert.match(JSON.stringify((await getCluster(ns, 'demo')).status), /node affinity/),
-      timeout,
-    );
-    assert.match(await follow('README', 'Find the affected cluster'), new RegExp(`${ns.namespace} +demo`));
-    assert.match(await follow('change-stuck', 'Diagnosis'), /node affinity/);
+/** The cluster starts only once it has its names and a node. */
+const createWithObstacles = async ({ ns, follow, until }: Session, spec: Partial<EtcdClusterSpec>): Promise<void> => {
+  await ns.apply(object('v1', 'Service', 'demo-client', { spec: { ports: [{ name: 'client', port: 2379 }] } }));
+  await ns.apply(etcdCluster('demo', { ...spec, nodeSelector: { disk: 'none' } }));
+  await until('Accepted', { reason: 'NameTaken' });
+  assert.match(await follow('README', 'Find the affected cluster'), new RegExp(`${ns.namespace} +demo`));
+  await follow('change-stuck', 'A name is taken', { OBJECT: 'service/demo-client' });
 
-    const bucket = await ensureBucket(cluster, 'e2e-runbooks');
-    const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
-    await ns.apply(bucket.secret('s3', 'wrong'), etcdCluster('demo', { replicas: 1, backup }));
-    await until('BackupHealthy', { reason: 'BackupFailed' });
-    assert.match(await follow('backup-unhealthy', 'Diagnosis'), /StoreAccessDenied/);
-    await ns.apply(bucket.secret('s3'));
-    assert.match(await follow('backup-unhealthy', 'Remedy'), /is complete/);
-  }),
-);
-
-for (const remedy of ['Writes are refused', 'Raise the quota']) {
-  test(
-    `a full database accepts writes again after "${remedy}"`,
-    inNamespace('filling', async (ns, t) => {
-      const { reader, follow, until } = await openRunbookSession(ns, t);
-      const put = (key: string) =>
-        reader.run(`printf %1200000s | kubectl etcd ctl demo --write -- put /some/prefix/${key}`);
-      await ns.apply(etcdCluster('demo', { replicas: 1 }));
-      await ready(ns, 'demo', timeout);
-      for (const key of 'abcd') await put(key);
-      assert.match(await follow('database-full', 'Diagnosis'), /"DBSizeInUse" : \d{7}/);
-      await follow('database-full', 'Defragment');
-      // With a quota below the size of the data, defragmenting cannot free enough space.
-      await ns.apply(etcdCluster('demo', { replicas: 1, options: { quotaBackendBytes: 4 * 2 ** 20 } }));
-      await eventually('writes are rejected', () => assert.rejects(put('e'), /database space exceeded/), timeout);
-      await until('Stalled', { reason: 'SpaceExhausted' });
-      assert.match(await follow('README', 'Diagnose a cluster'), /quotaBackendBytes/);
-      await follow('database-full', remedy);
-      await eventually('writes are accepted', () => put('f'), { ...timeout, everyMs: 3_000 });
-    }),
+  // The first Pod of such a cluster is the one that looks for earlier backups.
+  const POD = searchPodName('demo', false);
+  await eventually('there is a Pod', async () => assert.ok(await ns.get(allKinds.pods, POD)), SLOW);
+  await eventually('the cause is known', async () =>
+    assert.match(await follow('change-stuck', 'Diagnosis'), /or nodeSelector/),
   );
-}
+  assert.match(await follow('pod-not-running', 'Diagnosis', { POD }), /FailedScheduling/);
+  await edit(ns, 'demo', { nodeSelector: null });
+  await ready(ns, 'demo', SLOW);
+  assert.match(await follow('node-failure', 'The member is unschedulable'), /^demo-0-/m);
+};
 
-test(
-  'moving a member, and recovering from quorum loss',
-  { skip },
-  inNamespace('members', async (ns, t) => {
-    const { reader, run, follow, until } = await openRunbookSession(ns, t);
-    await ns.apply(etcdCluster('demo'));
-    await ready(ns, 'demo', timeout);
-    await reader.run('kubectl etcd ctl demo --write -- put greeting hello');
-    assert.match(await follow('slow-disk', 'Diagnose leader changes'), /became leader/);
-    const { metadata, spec } = await podOf(ns, 'demo-1');
-    const node = spec?.nodeName ?? assert.fail('the Pod has no node');
-    t.after(() => cluster.kubectl(['uncordon', node]));
-    await follow('slow-disk', 'Move a member off a slow disk', { POD: metadata.name, NODE: node });
-    assert.notEqual((await podOf(ns, 'demo-1')).spec?.nodeName, node);
-    await ready(ns, 'demo', timeout);
-    await follow('README', 'Diagnose a cluster');
-    assert.match(await follow('README', 'Replace a member'), /demo-1 was replaced/);
-    await ready(ns, 'demo', timeout);
+const testKind = (kind: Kind) =>
+  inNamespace('runbooks', async (ns, t) => {
+    await using reader = await createDocsRunner(ns);
+    const followed = new Set<string>();
+    const bucket = await ensureBucket(cluster, 'e2e-runbooks');
+    const spec = specOf(kind, bucket);
+    const members = spec.replicas ?? 3;
+    await ns.apply(bucket.secret('s3'), keySecret('backup-keys'));
+    await createWithObstacles(openSession(ns, t, reader, followed), spec);
+    const settings = await readClientSettings(ns);
 
-    const lost = await Promise.all(['demo-0', 'demo-1'].map((member) => podOf(ns, member)));
-    await ns.kubectl(['delete', 'pods,pvc', '--wait=false', ...lost.map((pod) => pod.metadata.name)]);
-    await until('Available', { reason: 'QuorumLost' });
-    await follow('quorum-loss', 'Diagnosis');
-    // test/contract/save-member.test.ts runs the command in the first block.
-    const [, recover = ''] = await readShellBlocks('runbooks/quorum-loss.md', 'Recover from a survivor or a snapshot');
-    assert.match(await run(recover), /demo has quorum/);
-    assert.match(await reader.run('kubectl etcd ctl demo -- get greeting'), /hello/);
-  }),
-);
+    for (const { name, impact, needsSurvivor, handle } of INCIDENTS) {
+      if (needsSurvivor && members === 1) continue;
+      await t.test(name, async (own) => {
+        const session = openSession(ns, own, reader, followed);
+        const work = () => withDiagnostics(ns, handle(session, { members, bucket, settings }));
+        own.diagnostic(await whileWriting(session, settings, impact[members === 1 ? 1 : 0], work));
+      });
+    }
 
-test(
-  'the certificate and operator runbooks on a healthy installation',
-  { skip },
-  inNamespace('well', async (ns, t) => {
-    const { follow } = await openRunbookSession(ns, t);
-    await ns.apply(...issuers('clients'), ...issuers('members'));
-    await ns.apply(etcdCluster('demo', { replicas: 1, tls: issuedBy('clients', 'members') }));
-    await ready(ns, 'demo', timeout);
-    assert.match(await follow('certificate-expiring', 'Diagnosis'), /Certificate is up to date/);
-    assert.match(await follow('operator-down', 'The operator is not running'), /^\[pod\/etcd-operator-runtime/m);
-    await follow('operator-down', 'Reconciles are failing');
-    assert.match(await follow('operator-down', 'A safety check blocked a step'), /demo-report-.*tar\.gz/);
-  }),
-);
+    const isExcepted = (command: string): boolean =>
+      NOT_FOLLOWED.some(({ commands, on = kind }) => on === kind && commands.test(command));
+    assert.deepEqual(
+      [...followed].filter((command) => !commands.has(command)),
+      [],
+      'these commands are in no runbook',
+    );
+    assert.deepEqual(
+      [...commands].filter((command) => followed.has(command) === isExcepted(command)),
+      [],
+      'each command is either followed or listed in NOT_FOLLOWED',
+    );
+  });
+
+describe('the runbooks', { skip }, () => {
+  for (const kind of ALL) test(`on ${kind}`, testKind(kind));
+});

@@ -6,6 +6,7 @@ import type { Patch } from '../../bad-commits/row.ts';
 
 const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
 const { spec } = parse(/^```yaml\n(.*?)^```/ms.exec(readme)?.[1] ?? '');
+export const README_BACKUP: Patch = spec.backup;
 // The harness runs no archiver, and has its own stores.
 const { continuous: _, ...backup } = spec.backup;
 
