@@ -60,7 +60,7 @@ const slowUnitTests = [
 ];
 
 const nodeOnlyContracts = [
-  'runtime/adapters/etcd/{connection,errors,health-probe,malicious-responses,message-fields}.test.ts',
+  'runtime/adapters/etcd/{errors,health-probe,malicious-responses,message-fields}.test.ts',
   'test/contract/{kube-in-process,s3-options}.test.ts',
 ];
 

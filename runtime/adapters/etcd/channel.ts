@@ -1,6 +1,6 @@
 /**
- * The gRPC transport for the streams of one member, and etcd's protocol definitions. This is the only file that uses
- * the etcd3 package, its proto files and grpc-js at run time.
+ * The gRPC transport to one member. This is the only file that uses the etcd3 package, its proto files and gRPC at run
+ * time.
  *
  * It uses etcd3's protocol definitions and connection pool but not its RPC methods, which discard the gRPC status code,
  * cannot be cancelled and silently retry membership changes. They also omit the token from Snapshot calls and use a
@@ -12,22 +12,19 @@ import {
   Channel,
   type ChannelCredentials,
   type ClientDuplexStream,
+  type ClientUnaryCall,
   credentials,
   Metadata,
   type ServiceDefinition,
 } from '@grpc/grpc-js';
 import { Etcd3 } from 'etcd3';
-import { Host } from 'etcd3/lib/connection-pool.js';
+import { plainText } from '../../../api/util/plain-text.ts';
 import type { EtcdEndpoint, EtcdTls } from '../../ports/etcd.ts';
 import { sharedContext } from '../tls-context.ts';
+import type { GrpcFailure } from './errors.ts';
+import { type MessageFields, parseMessageFields } from './message-fields.ts';
 
 export type ServiceName = 'KV' | 'Cluster' | 'Maintenance' | 'Auth' | 'Lease';
-
-/**
- * How much data etcd may send ahead of the reader. With the HTTP/2 default of 64 KiB, etcd would stall after every
- * second chunk of a snapshot.
- */
-export const WINDOW_BYTES = 2 * 1024 * 1024;
 
 const channelOptions = {
   // A dead node sends no TCP reset, so without keepalive pings a call on an open connection would hang until its
@@ -43,11 +40,24 @@ const channelOptions = {
   // backoff.
   'grpc.use_local_subchannel_pool': 1,
   'grpc.enable_channelz': 0,
-  'grpc-node.flow_control_window': WINDOW_BYTES,
+  // How much snapshot data etcd may send ahead of the reader. With the HTTP/2 default of 64 KiB, etcd would stall after
+  // every second chunk.
+  'grpc-node.flow_control_window': 2 * 1024 * 1024,
 };
 
 /** Applies after decompression. Snapshot chunks are 32 KiB, and etcd limits values to 1.5 MiB by default. */
-export const MAX_MESSAGE_BYTES = 4 * 1024 * 1024;
+const MAX_MESSAGE_BYTES = 4 * 1024 * 1024;
+
+/**
+ * Size limit for responses about members and alarms. Fifty members with maximum-length names need a fifth of it. Only
+ * KV responses, snapshot chunks and the lists below may be larger.
+ */
+const MAX_BYTES = 256 * 1024;
+
+/** These methods return an entry for each user, role or permission, and etcd cannot paginate them. */
+const AUTH_LISTS: ReadonlySet<string> = new Set(['UserList', 'RoleList', 'UserGet', 'RoleGet']);
+/** This many names of 80 characters fit in the 4 MiB that gRPC accepts. */
+const MAX_AUTH_LIST_FIELDS = 50_000;
 
 const noRetries = { global: passThrough(), host: () => passThrough() };
 
@@ -111,7 +121,7 @@ const grpcTarget = (url: string): string => {
   return family === 0 ? address : `ipv${family}:${address}`;
 };
 
-/** One HTTP/2 connection to one member, for a stream. */
+/** One HTTP/2 connection to one member. */
 export class EtcdChannel extends Etcd3 {
   constructor({ url, tls }: EtcdEndpoint, maxMessageBytes = MAX_MESSAGE_BYTES) {
     let channel: Channel | undefined;
@@ -133,10 +143,52 @@ export class EtcdChannel extends Etcd3 {
     });
   }
 
+  /** Sends a request without retries. Rejects with the original gRPC status. */
+  unary<TResponse>(
+    service: ServiceName,
+    method: string,
+    request: object,
+    options: {
+      readonly token: string | undefined;
+      readonly deadline: Date;
+      readonly onStarted: (call: InFlightRequest) => void;
+    },
+  ): Promise<{ answer: TResponse; fields: MessageFields }> {
+    return this.pool.withConnection(
+      service,
+      ({ client }) =>
+        new Promise((resolve, reject) => {
+          const { path, requestSerialize, responseDeserialize } = methodDefinition(client, method);
+          const call: ClientUnaryCall = client.makeUnaryRequest(
+            path,
+            requestSerialize,
+            (bytes: Buffer) => {
+              const isList = AUTH_LISTS.has(method);
+              if (service !== 'KV' && !isList && bytes.length > MAX_BYTES) {
+                throw new RangeError(`the response has ${bytes.length} bytes, which exceeds the limit of ${MAX_BYTES}`);
+              }
+              // Runs before decoding, because it rejects a response that would expand into too many objects.
+              const fields = parseMessageFields(bytes, isList ? MAX_AUTH_LIST_FIELDS : undefined);
+              return { answer: responseDeserialize(bytes) as TResponse, fields };
+            },
+            request,
+            metadataWith(options.token),
+            { deadline: options.deadline },
+            (failure, answer) => {
+              if (failure !== null) reject(new GrpcError(failure));
+              else if (answer === undefined) reject(new GrpcError({ code: 13, details: 'empty response' }));
+              else resolve(answer);
+            },
+          );
+          options.onStarted(call);
+        }),
+    );
+  }
+
   /** Opens a watch stream with undecoded responses. The member ends it when it has been without a leader for a while. */
   openWatch(token: string | undefined): Promise<ClientDuplexStream<object, Buffer>> {
     return this.pool.withConnection('Watch', ({ client }) => {
-      const { path, requestSerialize } = methodDefinition('Watch', 'Watch');
+      const { path, requestSerialize } = methodDefinition(client, 'Watch');
       const metadata = metadataWith(token);
       metadata.set('hasleader', 'true');
       return client.makeBidiStreamRequest(path, requestSerialize, (bytes: Buffer) => bytes, metadata);
@@ -146,7 +198,7 @@ export class EtcdChannel extends Etcd3 {
   /** Sends a server-streaming request. */
   stream<TMessage>(service: ServiceName, method: string, request: object, token: string | undefined) {
     return this.pool.withConnection(service, ({ client }) => {
-      const { path, requestSerialize, responseDeserialize } = methodDefinition(service, method);
+      const { path, requestSerialize, responseDeserialize } = methodDefinition(client, method);
       return client.makeServerStreamRequest(
         path,
         requestSerialize,
@@ -159,19 +211,33 @@ export class EtcdChannel extends Etcd3 {
   }
 }
 
-const services = new Map<string, ServiceDefinition>();
+/** A request in flight. */
+export type InFlightRequest = { cancel(): void };
 
-/** etcd3 exposes its definitions only on a client, which does not connect before its first call. */
-const loadService = (name: ServiceName | 'Watch'): ServiceDefinition => {
-  const client = new Host('ipv4:127.0.0.1:0', credentials.createInsecure(), channelOptions).getServiceClient(name);
-  client.close();
-  const { service } = client.constructor as unknown as { service: ServiceDefinition };
-  services.set(name, service);
-  return service;
-};
+/** The details are untrusted and end up in logs. etcd's own messages are much shorter. */
+const MAX_DETAILS_LENGTH = 1_000;
 
-export const methodDefinition = (service: ServiceName | 'Watch', method: string): ServiceDefinition[string] => {
-  const found = (services.get(service) ?? loadService(service))[method];
+/** A gRPC error that etcd3 passes through. It would replace a plain Error with one that lacks the status code. */
+export class GrpcError extends Error {
+  readonly code: number;
+  readonly details: string;
+  constructor({ code, details }: GrpcFailure) {
+    // grpc-js appends this label even when the note is empty.
+    const sanitized = plainText(details.replace(/\.? Resolution note: *$/, ''), MAX_DETAILS_LENGTH);
+    super(sanitized);
+    this.code = code;
+    this.details = sanitized;
+  }
+}
+
+/** Wraps a stream error. Unary errors are wrapped in `unary`. */
+export const toGrpcError = (failure: unknown): unknown =>
+  failure instanceof Error && !(failure instanceof GrpcError) && 'code' in failure && 'details' in failure
+    ? new GrpcError(failure as unknown as GrpcFailure)
+    : failure;
+
+const methodDefinition = (client: object, method: string): ServiceDefinition[string] => {
+  const found = (client.constructor as unknown as { service: ServiceDefinition }).service[method];
   if (found === undefined) throw new TypeError(`etcd3's proto files have no method ${method}`);
   return found;
 };

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdErrorReason } from '../../ports/etcd.ts';
+import { GrpcError } from './channel.ts';
 import { classifyGrpcError } from './errors.ts';
-import { GrpcError } from './grpc-error.ts';
 
 /** Actual codes and messages from etcd 3.5 and 3.6, grpc-js 1.14 and Node.js 24. */
 const cases: readonly (readonly [code: number, details: string, EtcdErrorReason, mayHaveHappened: boolean])[] = [

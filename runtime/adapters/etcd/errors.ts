@@ -37,7 +37,7 @@ const KNOWN_MESSAGES: readonly (readonly [part: string, reason: EtcdErrorReason,
   ['database space exceeded', 'NoSpace', false],
   ['corrupt cluster', 'Corrupt', false],
   ['too many requests', 'RateLimited', false],
-  // The next two come from the transport, when a response exceeds this process's size limit.
+  // The next two come from gRPC itself, when a response exceeds this process's size limit.
   ['Received message larger than max', 'BrokenAnswer', true],
   ['Received message that decompresses', 'BrokenAnswer', true],
   ['has been compacted', 'Compacted', false],

@@ -4,9 +4,8 @@
  */
 
 import { type EtcdAuth, type EtcdEndpoint, EtcdError, type EtcdPasswordCheck } from '../../ports/etcd.ts';
-import { EtcdConnection } from './connection.ts';
+import { EtcdChannel, GrpcError } from './channel.ts';
 import { classifyGrpcError } from './errors.ts';
-import { GrpcError } from './grpc-error.ts';
 
 const AUTHENTICATE_MS = 5_000;
 /** A JWT is a few hundred characters long. The token must be valid in a header, because it is sent with every call. */
@@ -32,7 +31,7 @@ export class Login {
   }
 
   /** Concurrent calls share one login. */
-  token(wire: EtcdConnection): Token {
+  token(wire: EtcdChannel): Token {
     const { auth, token } = this.#endpoint;
     if (auth === undefined) return Promise.resolve(token);
     this.#token ??= this.#authenticate(wire, auth);
@@ -50,7 +49,7 @@ export class Login {
     return true;
   }
 
-  async #authenticate(wire: EtcdConnection, auth: EtcdAuth): Token {
+  async #authenticate(wire: EtcdChannel, auth: EtcdAuth): Token {
     try {
       const token = await logInAtMemberOrVoter(wire, auth);
       this.#isSigned = token.split('.').length === 3;
@@ -81,7 +80,7 @@ const isTokenRejection = (failure: unknown): boolean =>
   ['InvalidAuth', 'AuthRequired'].includes(classifyGrpcError(failure, true).reason) &&
   !failure.details.includes('authentication failed');
 
-const logInAtMemberOrVoter = async (wire: EtcdConnection, auth: EtcdAuth): Promise<string> => {
+const logInAtMemberOrVoter = async (wire: EtcdChannel, auth: EtcdAuth): Promise<string> => {
   try {
     return await logIn(wire, auth);
   } catch (failure) {
@@ -96,7 +95,7 @@ const logInAtMemberOrVoter = async (wire: EtcdConnection, auth: EtcdAuth): Promi
 const logInAtVoter = async (auth: EtcdAuth, learnerError: GrpcError): Promise<string> => {
   let failure: unknown = learnerError;
   for (const endpoint of auth.loginAt?.() ?? []) {
-    const voter = new EtcdConnection(endpoint);
+    const voter = new EtcdChannel(endpoint);
     try {
       return await logIn(voter, auth);
     } catch (cause) {
@@ -112,14 +111,14 @@ const logInAtVoter = async (auth: EtcdAuth, learnerError: GrpcError): Promise<st
 };
 
 /** Has its own deadline because it is shared by calls with different deadlines. */
-const logIn = async (wire: EtcdConnection, { username, password }: EtcdAuth): Promise<string> => {
+const logIn = async (wire: EtcdChannel, { username, password }: EtcdAuth): Promise<string> => {
   const { answer } = await wire.unary<{ token: string }>(
     'Auth',
     'Authenticate',
     { name: username, password },
     { token: undefined, deadline: new Date(Date.now() + AUTHENTICATE_MS), onStarted: () => undefined },
   );
-  // The transport may reject an invalid token with an error that quotes it.
+  // gRPC would reject an invalid token with an error that quotes it.
   if (!USABLE_TOKEN.test(answer.token))
     throw new GrpcError({ code: 13, details: 'etcd returned no usable auth token' });
   return answer.token;

@@ -23,7 +23,7 @@ import {
   type EtcdMemberClient,
   type EtcdSnapshotChunk,
 } from '../../ports/etcd.ts';
-import { GrpcError } from './grpc-error.ts';
+import { GrpcError } from './channel.ts';
 import { Login, toPasswordCheck } from './login.ts';
 import type { MessageFields } from './message-fields.ts';
 import { type Method, type Operation, requestStream, type Session, sendRequest } from './request.ts';
@@ -89,7 +89,7 @@ export const openSession = (endpoint: EtcdEndpoint, options: MemberClientOptions
     closing.abort();
     sharedChannel.disconnect();
   };
-  return { url: endpoint.url, endpoint, sharedChannel, login: new Login(endpoint), closed: closing.signal, close };
+  return { url: endpoint.url, sharedChannel, login: new Login(endpoint), closed: closing.signal, close };
 };
 
 /** Creates a client for one member. It connects lazily and disconnects when it is idle. */

@@ -3,11 +3,9 @@
  * or when the client is closed. Every failure is thrown as an EtcdError.
  */
 
-import { type EtcdEndpoint, EtcdError } from '../../ports/etcd.ts';
-import { EtcdChannel, type ServiceName } from './channel.ts';
-import type { EtcdConnection, InFlightRequest } from './connection.ts';
+import { EtcdError } from '../../ports/etcd.ts';
+import { type EtcdChannel, GrpcError, type InFlightRequest, type ServiceName, toGrpcError } from './channel.ts';
 import { classifyGrpcError, tlsCause } from './errors.ts';
-import { GrpcError, toGrpcError } from './grpc-error.ts';
 import type { Login, Token } from './login.ts';
 import type { MessageFields } from './message-fields.ts';
 import type { SharedChannel } from './shared-channel.ts';
@@ -15,7 +13,6 @@ import type { SharedChannel } from './shared-channel.ts';
 /** State shared by all requests of one client. */
 export type Session = {
   readonly url: string;
-  readonly endpoint: EtcdEndpoint;
   readonly sharedChannel: SharedChannel;
   readonly login: Login;
   /** Aborted when the client is closed. */
@@ -83,13 +80,11 @@ export async function* requestStream<TMessage, T>(
   const { login } = session;
   const { deadlineMs } = operation;
   const call = new Call(session, operation);
-  let channel: EtcdChannel | undefined;
   let received = false;
   let timedOut = false;
 
   async function* pieces(token: Token): AsyncGenerator<TMessage, void, undefined> {
-    channel ??= new EtcdChannel(session.endpoint);
-    const stream = await channel.stream<TMessage>(service, method, request, await call.wait(token));
+    const stream = await call.wire.stream<TMessage>(service, method, request, await call.wait(token));
     call.onStarted(stream);
     const onIdle = () => {
       timedOut = true;
@@ -116,7 +111,6 @@ export async function* requestStream<TMessage, T>(
   } finally {
     call.cancel();
     call.end();
-    channel?.close();
   }
 }
 
@@ -138,7 +132,7 @@ async function* withIdleTimeout<TMessage>(pieces: AsyncIterable<TMessage>, ms: n
 /** The lifetime of one call, during which it holds a reference to the shared connection. */
 class Call {
   readonly deadline: Date;
-  readonly wire: EtcdConnection;
+  readonly wire: EtcdChannel;
   readonly #session: Session;
   readonly #operation: Operation;
   /** The client's close signal and the caller's. They are not combined, because `AbortSignal.any` is slow. */
@@ -172,8 +166,6 @@ class Call {
 
   /** Waits for the token. Rejects at the deadline or on cancellation. */
   async wait(token: Token): Token {
-    // Without a password there is no login to wait for.
-    if (this.#session.endpoint.auth === undefined) return token;
     const aborted = Promise.withResolvers<never>();
     const timer = setTimeout(
       () => aborted.reject(new GrpcError({ code: 4, details: 'timed out waiting for an auth token' })),

@@ -4,7 +4,7 @@
  */
 
 import type { EtcdEndpoint } from '../../ports/etcd.ts';
-import { EtcdConnection } from './connection.ts';
+import { EtcdChannel } from './channel.ts';
 
 /** Decides how long the connections of a group of clients stay open without a call. */
 export type IdlePolicy = {
@@ -29,7 +29,7 @@ export class SharedChannel {
   readonly #endpoint: EtcdEndpoint;
   readonly #policy: IdlePolicy;
   readonly #maxMessageBytes: number | undefined;
-  #wire: EtcdConnection | undefined;
+  #wire: EtcdChannel | undefined;
   #openedAt = 0;
   #references = 0;
   #idle: NodeJS.Timeout | undefined;
@@ -45,19 +45,19 @@ export class SharedChannel {
   }
 
   /** The caller must release the connection exactly once. */
-  acquire(): EtcdConnection {
+  acquire(): EtcdChannel {
     clearTimeout(this.#idle);
     this.#references += 1;
     if (this.#wire === undefined) this.#openedAt = performance.now();
-    this.#wire ??= new EtcdConnection(this.#endpoint, this.#maxMessageBytes);
+    this.#wire ??= new EtcdChannel(this.#endpoint, this.#maxMessageBytes);
     this.#policy.open.add(this);
     return this.#wire;
   }
 
-  release(acquired: EtcdConnection, broken: boolean): void {
+  release(acquired: EtcdChannel, broken: boolean): void {
     this.#references -= 1;
     if (broken && acquired === this.#wire) {
-      // The next call must not wait on a connection that the member may have stopped reading.
+      // Otherwise gRPC would reconnect with exponential backoff and fail every call with the old error in the meantime.
       this.disconnect();
     } else if (this.#references === 0 && this.#wire !== undefined) {
       const idleMs = this.#policy.timeoutMs();

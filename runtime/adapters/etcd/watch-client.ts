@@ -2,10 +2,8 @@
 import type { ILeaseTimeToLiveResponse, IRangeResponse } from 'etcd3';
 import { type ClusterId, type EtcdEndpoint, EtcdError } from '../../ports/etcd.ts';
 import { type EtcdWatchClient, MAX_WATCH_RESPONSE_BYTES, type WatchedRevision } from '../../ports/etcd-watch.ts';
-import { EtcdChannel } from './channel.ts';
-import { EtcdConnection } from './connection.ts';
+import { EtcdChannel, GrpcError, toGrpcError } from './channel.ts';
 import { classifyGrpcError } from './errors.ts';
-import { GrpcError, toGrpcError } from './grpc-error.ts';
 import { EVENTS_FIELD, FieldCursor, parseEvent } from './key-values.ts';
 import { AUTH_STATUS_REVISION, createSessionClient, openSession, read, ZERO } from './member-client.ts';
 import { parseMessageFields } from './message-fields.ts';
@@ -116,12 +114,11 @@ export const createWatchClient = (
 
   const runStream = async ({ clusterId, revision, fragment, deliver, signal }: Watch): Promise<StreamEnd> => {
     const channel = new EtcdChannel(endpoint, MAX_WATCH_RESPONSE_BYTES);
-    const forLogin = new EtcdConnection(endpoint);
-    const token = session.login.token(forLogin);
+    const token = session.login.token(channel);
     // gRPC's error for a large response can overtake the responses before it, so assume a backlog until told otherwise.
     let [received, backlogEnd] = [revision - 1, Number.POSITIVE_INFINITY];
     try {
-      const stream = await channel.openWatch(await token.finally(() => forLogin.close()));
+      const stream = await channel.openWatch(await token);
       const ended = Promise.withResolvers<StreamEnd>();
       const abort = (): void => ended.reject(signal.reason);
       const timeout = fragment ? setTimeout(() => ended.resolve('tooLarge'), fragmentTimeoutMs) : undefined;
