@@ -180,7 +180,7 @@ export const REASONS = {
   PasswordsInPlaintext:
     'Clients log in without TLS, as spec.auth.allowPlaintext permits, so anyone who can read the traffic learns their passwords. spec.tls.client ends that, but locks out every client that still uses http, so prepare them first.',
   PeersUnprotected:
-    'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Add spec.tls.peer, which does not affect clients but cannot be removed again.',
+    'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Turn on TLS for the peers only, which does not affect clients but cannot be undone.',
   ServerCertificateIsRoot:
     "The server certificate has the common name root, so etcd's JSON gateway can give requests without a login full access. Reissue it without a common name.",
   IssuerShared:
