@@ -68,10 +68,11 @@ export type WorkQueue = {
 const MIN_RETRY_DELAY_MS = 1000;
 const MAX_BACKOFF_MS = 60_000;
 /**
- * How many reconciles in a row a key gets if each asks for the next at once. When all clusters need the same few steps,
- * as after the loss of a zone, going to the back after each would let none of them finish before the last round.
+ * A key that asks for its next reconcile at once keeps its worker until it has reached either limit. When all clusters
+ * need the same few quick steps, as after the loss of a zone, going to the back after each would let none of them finish
+ * before the last round.
  */
-const MAX_IN_A_ROW = 4;
+const TURN = { reconciles: 4, ms: 2_000 };
 
 type Item = {
   key: string;
@@ -125,7 +126,12 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
     });
   };
 
-  const run = async (item: Item, waitedMs: number, started: number, inARow = 1): Promise<void> => {
+  const run = async (
+    item: Item,
+    waitedMs: number,
+    started: number,
+    turn = { reconciles: 1, began: started },
+  ): Promise<void> => {
     let error: unknown;
     let failed = false;
     let requeueAfterMs: number | undefined;
@@ -136,12 +142,13 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
       error = thrown;
     }
     const ended = clock.elapsed();
-    if (requeueAfterMs === 0 && inARow < MAX_IN_A_ROW && !item.forgotten && !stopping.signal.aborted) {
+    const hasTurn = turn.reconciles < TURN.reconciles && ended - turn.began < TURN.ms;
+    if (requeueAfterMs === 0 && hasTurn && !item.forgotten && !stopping.signal.aborted) {
       Object.assign(item, { failures: 0, notBefore: 0, dueAt: undefined, runningSince: ended });
       try {
         options.onOutcome?.({ key: item.key, waitedMs, ranMs: ended - started, failures: 0 });
       } finally {
-        await run(item, 0, ended, inARow + 1);
+        await run(item, 0, ended, { ...turn, reconciles: turn.reconciles + 1 });
       }
       return;
     }
