@@ -18,7 +18,6 @@ import { type ClusterState, isLeader } from '../cluster/state.ts';
 import type { Decision } from '../plan.ts';
 import { rolloutRecords } from '../rollout/record.ts';
 import { isPreparedFor, runningVersions } from '../rollout/restarts.ts';
-import { isUnderWay } from '../rollout/state/rollout.ts';
 import { currentRecord } from '../takeover/record.ts';
 import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 import { smallestUnexpandedSize } from '../updates/volume-expansion.ts';
@@ -87,9 +86,6 @@ const buildStatus = (decision: Decision, quorum: ObservedQuorum): EtcdQuorumStat
     voters: listMemberNames(s, false) ?? before.voters,
     learners: listMemberNames(s, true) ?? before.learners,
     missingMembers: missing.length === 0 ? undefined : [...missing],
-    memberGenerations: isUnderWay(s.rollout)
-      ? Object.fromEntries(s.slots.map(({ member }) => [member.name, member.generation]))
-      : undefined,
     previousVolumes: previousVolumeNames(s, [step, ...holds]),
     takingOver: currentRecord(s),
     ...rolloutRecords(s),

@@ -15,13 +15,13 @@ import { unusedTls } from './state/inputs.ts';
 import { isCreatedWithUpdate } from './state/metadata-change.ts';
 import { runsRevision } from './state/revision.ts';
 import type { Rollout } from './state/rollout.ts';
-import { failureOf, isHalted, soaksUntil } from './state/rollout.ts';
+import { failureOf, isHalted, isUnderWay, soaksUntil } from './state/rollout.ts';
 import { isWatched, soakOf } from './state/soak.ts';
 import { metadataRecord } from './state/template-metadata.ts';
 
-type Records = {
-  readonly [Field in 'servedSettings' | 'trial' | 'metadataTrial' | 'pendingTLS']: EtcdQuorumStatus[Field] | undefined;
-};
+type RecordField = 'servedSettings' | 'trial' | 'metadataTrial' | 'pendingTLS' | 'memberGenerations';
+
+type Records = { readonly [Field in RecordField]: EtcdQuorumStatus[Field] | undefined };
 
 type Served = { readonly [Field in 'metadata' | 'previousMetadata']: ServedSettings[Field] | undefined };
 
@@ -160,5 +160,9 @@ export const rolloutRecords = (s: ClusterState): Records => {
     trial: completed === undefined ? nextTrial(s) : undefined,
     metadataTrial: nextMetadataTrial(s),
     pendingTLS: pendingTLS.length === 0 ? undefined : pendingTLS,
+    memberGenerations:
+      isUnderWay(rollout) && completed === undefined
+        ? Object.fromEntries(s.slots.map(({ member }) => [member.name, member.generation]))
+        : undefined,
   };
 };
