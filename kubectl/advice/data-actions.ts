@@ -97,25 +97,21 @@ export const showRunningVersion: ActionBuilder = ({ cluster }, kubectl) => [
   inspect('check which version the serving members run', kubectl(`etcd status ${cluster}`)),
 ];
 
-/** The operator retries a failed seed Pod, and offers other data only if that is unlikely to help. */
-const watchOrChooseOtherData: ActionBuilder = (subject, kubectl) =>
-  subject.details?.recoveryOptions === undefined
-    ? watch(subject, kubectl)
-    : [fix('recover', 'recover from other data instead', kubectl(`etcd recover ${subject.cluster}`))];
-
-/** The Pods that search for backups do not have the cluster's label. */
-const describeSeedPod: ActionBuilder = (_, kubectl) => [
-  inspect(
-    'only if it fails again: check why the seed Pod, which restores the data, exits',
-    kubectl(`describe pod -l ${LABELS.role}=${SEED_ROLE}`),
-  ),
-];
-
-/** No retry helps a seed Pod that has not even started. */
+/** The operator retries a seed Pod that has failed, and offers other data only if that is unlikely to help. */
 export const diagnoseSeedPod: ActionBuilder = (subject, kubectl) => {
   const { name = '', isUnschedulable } = subject.blockedSeedPod ?? {};
-  if (!isObjectName(name)) return combine(watchOrChooseOtherData, describeSeedPod)(subject, kubectl);
-  return (isUnschedulable === true ? makeSchedulable : describePod)({ ...subject, pod: name }, kubectl);
+  // No retry helps one that has not even started.
+  if (isObjectName(name))
+    return (isUnschedulable === true ? makeSchedulable : describePod)({ ...subject, pod: name }, kubectl);
+  const purpose = 'check why the seed Pod, which restores the data, exits';
+  // The Pods that search for backups do not have the cluster's label.
+  const describe = kubectl(`describe pod -l ${LABELS.role}=${SEED_ROLE}`);
+  if (subject.details?.recoveryOptions === undefined)
+    return [...watch(subject, kubectl), inspect(`only if it fails again: ${purpose}`, describe)];
+  return [
+    inspect(purpose, describe),
+    fix('recover', 'recover from other data instead', kubectl(`etcd recover ${subject.cluster}`)),
+  ];
 };
 
 const currentSizeText = ({ volumeSize }: Situation): string => (volumeSize === undefined ? '' : ` (now ${volumeSize})`);

@@ -90,7 +90,8 @@ it(
       const { actions, consents } = JSON.parse(
         (await runAs(harness, explain, { name: CLUSTER }, { output: 'json' })).output,
       );
-      assert.match(actions[0].command, /etcd recover demo/);
+      assert.match(actions[0].purpose, /^check why the seed Pod/);
+      assert.match(actions.at(-1).command, /etcd recover demo/);
       assert.equal(consents[0].survivor, next);
       const offer = (await runAs(harness, recover, { name: CLUSTER })).output;
       assert.match(offer, /^1\. Find out why the chosen data could not be used$.*^3\. .* choose other data$/ms);
