@@ -24,7 +24,7 @@ export const installCertManager: ActionBuilder = (situation, kubectl) => [
 
 /** A change of TLS would replace members that a migration has only just adopted. */
 const whenMigrated = ({ hasOldMembers }: Parameters<ActionBuilder>[0]): string =>
-  hasOldMembers === true ? 'only once the old members have been replaced, ' : '';
+  hasOldMembers === true ? 'only once the old members have been replaced (spec.takeover.mode: Join), ' : '';
 
 /**
  * `managed` also stands for client TLS, unless the spec itself says otherwise. It would replace the client certificates
@@ -46,7 +46,7 @@ export const protectPeers: ActionBuilder = (situation, kubectl) => {
 export const encryptClients: ActionBuilder = (situation, kubectl) =>
   editSpec(
     'encryptClients',
-    `${whenMigrated(situation)}to encrypt the passwords, plan a short outage in which you switch every client as the docs show. Only then remove spec.tls.plaintextClients if it is set, and make sure that the spec has tls.managed or tls.client`,
+    `${whenMigrated(situation)}to encrypt the passwords, plan an outage of a few minutes, and follow the steps in the docs, which also switch the clients. The step that starts the outage is to remove auth.allowPlaintext and tls.plaintextClients, with tls.managed or tls.client set`,
   )(situation, kubectl);
 
 export const decideAboutAuth: ActionBuilder = (situation, kubectl) => [
