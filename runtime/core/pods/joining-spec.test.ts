@@ -38,8 +38,8 @@ const surge: Surge = {
   avoidZones: ['east'],
 };
 
-const podFor = (name: string, status: EtcdQuorumStatus, joining = name): PodSpec => {
-  const observed = parseObserved(`formed c1\nwant 3\noperation AddMember ${joining} inc=aaaaa`);
+const podFor = (name: string, status: EtcdQuorumStatus, joining = name, kind = 'AddMember'): PodSpec => {
+  const observed = parseObserved(`formed c1\nwant 3\noperation ${kind} ${joining} inc=aaaaa`);
   assert.ok(observed.quorum);
   const s = classify({ ...observed, quorum: { ...observed.quorum, status: { ...observed.quorum.status, ...status } } });
   return joiningSpec(s, { name, spec: { ...memberSpec(DEFAULT_SHAPE), template: { metadata: { labels }, spec: pod } } })
@@ -66,6 +66,11 @@ it('spreads a joining member only from those that stay', () => {
 
 it('leaves the Pod of a restarting member alone', () => {
   assert.equal(podFor('demo-1', { surge }, 'demo-3'), pod);
+});
+
+it('lets a member that was being moved start where a recovery or restore has put its data', () => {
+  for (const kind of ['RecoverQuorum', 'RestoreInPlace'])
+    assert.equal(podFor('demo-1', { surge: { ...surge, purpose: 'Rebalance' } }, 'demo-1', kind), pod, kind);
 });
 
 it("excludes crowded places only when rebalancing, and keeps the user's node affinity", () => {

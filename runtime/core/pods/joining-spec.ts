@@ -63,8 +63,10 @@ export const joiningSpec = (s: ClusterState, { name, spec }: Pick<ObservedMember
   const withPod = (pod: PodSpec): EtcdMemberSpec => ({ ...spec, template: { ...spec.template, spec: pod } });
   // The old Pods of a takeover may have the cluster's label, but not a member's.
   if (hasOldMembers(s)) return withPod(countingOnly(spec.template, { key: LABELS.member, operator: 'Exists' }));
-  const surge = activeSurge(s);
-  if (s.quorum?.status.operation?.target !== name) return spec;
+  const { kind, target } = s.quorum?.status.operation ?? {};
+  if (target !== name) return spec;
+  // A recovery or restore that interrupts a move has already put the member's data on a node.
+  const surge = kind === 'AddMember' ? activeSurge(s) : undefined;
   // A successor shares its name with its predecessor, whose Pod may still be terminating.
   if (surge?.standIn === undefined) {
     const hasPredecessor = s.slots.some(({ member, strayPods }) => member.name === name && strayPods.length > 0);
