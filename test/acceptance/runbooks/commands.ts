@@ -62,7 +62,7 @@ export const NOT_FOLLOWED: readonly Exception[] = [
   },
   { commands: /^kubectl etcd ui$/, why: 'It needs a browser, which plugin-page.test.ts drives.' },
   {
-    commands: /snapshot save demo-2|"survivor"/,
+    commands: /snapshot save demo-2|"survivor":"/,
     on: 'a single member',
     why: 'A single member that has lost its data leaves no survivor.',
   },

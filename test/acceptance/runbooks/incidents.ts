@@ -52,6 +52,12 @@ const clusterID = async ({ ns }: Session): Promise<string> =>
 const loseVolumes = async (session: Session, members: number): Promise<string> => {
   const { ns, until } = session;
   const id = await clusterID(session);
+  // The README's cluster moves members that an earlier incident has left on one node.
+  await eventually(
+    'no member is being moved',
+    async () => assert.equal((await ns.get(allKinds.etcdquorums, 'demo'))?.status?.surge?.standIn, undefined),
+    SLOW,
+  );
   const pods = await Promise.all(Array.from({ length: members }, (_, ordinal) => podOf(ns, `demo-${ordinal}`)));
   const names = pods.map(({ metadata }) => metadata.name);
   await ns.kubectl(['delete', 'pods,pvc', '--wait=false', ...names]);
@@ -238,7 +244,7 @@ export const INCIDENTS: readonly Incident[] = [
       const lost = await loseVolumes(session, 2);
       await session.type('kubectl describe etcdcluster demo');
       const values = { affbbe47a559108: lost };
-      await session.follow('quorum-loss', 'Recover without the plugin', values, '"survivor"');
+      await session.follow('quorum-loss', 'Recover without the plugin', values, '"survivor":"');
       await waitForRecovery(session, lost);
     },
   },
@@ -249,7 +255,7 @@ export const INCIDENTS: readonly Incident[] = [
       await session.run('kubectl etcd snapshot take demo last');
       const lost = await loseVolumes(session, members);
       const values = { affbbe47a559108: lost, 'nightly-8f2k1': 'last' };
-      await session.follow('quorum-loss', 'Recover without the plugin', values, '"snapshot"');
+      await session.follow('quorum-loss', 'Recover without the plugin', values, '"snapshot":"');
       await waitForRecovery(session, lost);
     },
   },
