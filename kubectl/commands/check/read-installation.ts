@@ -148,7 +148,8 @@ const reviewCreateAccess = async (
     kind: 'SubjectAccessReview',
     spec: { user: account, resourceAttributes: { verb: 'create', group, resource: plural, namespace: 'default' } },
   };
-  const { stdout } = await ask(['create', '-f', '-', '-o', 'json'], JSON.stringify(review));
+  // To validate it, kubectl would fetch the OpenAPI document and all CRDs, which can take longer than its deadline.
+  const { stdout } = await ask(['create', '--validate=false', '-f', '-', '-o', 'json'], JSON.stringify(review));
   if (stdout.trim() === '') {
     return { known: false, missing: { what: '', why: 'you lack permission to create subjectaccessreviews' } };
   }
