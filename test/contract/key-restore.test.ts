@@ -91,9 +91,11 @@ for (const version of process.env.KEYS_SEED === undefined ? memberEtcdVersions.s
     const all = Array.from({ length: KEYS }, (_, index) => `/app/${index}`);
     const archiver = await lab.startArchiver();
     await archiver.reaches(1);
-    await Promise.all(all.filter(() => below(5) > 0).map((key) => client.put(key, `source ${key}`)));
+    // The last of these requests waits for all the others.
+    const bulk = { deadlineMs: 120_000 };
+    await Promise.all(all.filter(() => below(5) > 0).map((key) => client.put(key, `source ${key}`, bulk)));
     const [source, wanted] = [{ revision: await revisionOf(lab) }, await read(lab, '/app/')];
-    await Promise.all(all.map((key) => (below(4) === 0 ? client.put(key, 'mistake') : client.delete(key))));
+    await Promise.all(all.map((key) => (below(4) === 0 ? client.put(key, 'mistake', bulk) : client.delete(key, bulk))));
     const [confirm, before] = [await confirmation(lab), await read(lab, '/app/')];
     await archiver.reaches(confirm.revision);
 
