@@ -16,6 +16,7 @@ import type { ObservedContainer, ObservedPod } from '../../core/cluster/observed
 import { VELERO_CONTAINER } from '../../core/cluster/recreated.ts';
 import { creationProblem } from '../../core/pods/container-problems.ts';
 import { readResources } from '../../core/pods/pod-resources.ts';
+import { isNodeUnavailable } from '../../core/repair/lost-nodes.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';
 import { trackFailure } from '../process-state.ts';
@@ -138,7 +139,7 @@ export const observedPod = async (
             container: container.id,
             deleting,
             ready: isReady(pod),
-            unavailableNode: host === undefined || host.is === 'ready' ? undefined : node,
+            unavailableNode: isNodeUnavailable(host) ? node : undefined,
           },
           signal,
         );
