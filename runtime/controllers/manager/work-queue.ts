@@ -90,6 +90,8 @@ type Item = {
   forgotten: boolean;
 };
 
+type WorkResult = { readonly requeueAfterMs?: number | undefined; readonly error?: unknown };
+
 export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
   const { clock, work, workers } = options;
   const random = options.random ?? Math.random;
@@ -126,54 +128,63 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
     });
   };
 
+  /** Counts the failures, and decides when the key is due again. */
+  const reschedule = (item: Item, result: WorkResult, now: number): void => {
+    const hasFailed = 'error' in result;
+    item.failures = hasFailed && !item.forgotten ? item.failures + 1 : 0;
+    if (item.forgotten) return;
+    const delayMs = hasFailed ? backOffMs(item.failures, result.error) : result.requeueAfterMs;
+    item.notBefore = now + (hasFailed ? Math.min(delayMs ?? 0, MIN_RETRY_DELAY_MS) : 0);
+    // This also keeps the key's own reconcile from counting as time spent waiting for a worker.
+    if (item.dueAt !== undefined) item.dueAt = Math.max(item.dueAt, item.notBefore);
+    if (delayMs !== undefined) schedule(item, now + delayMs);
+  };
+
+  /** Returns how long the item has waited. */
+  const begin = (item: Item, now: number): number => {
+    const waitedMs = now - (item.dueAt ?? now);
+    // Clear this before the reconcile starts, so that any later enqueue schedules another one.
+    item.dueAt = undefined;
+    item.runningSince = now;
+    return waitedMs;
+  };
+
+  const release = (item: Item): void => {
+    item.runningSince = undefined;
+    running.delete(item);
+    shares.release(item);
+    if (item.dueAt === undefined) items.delete(item.key);
+    else arm(item);
+  };
+
+  const attempt = async (key: string): Promise<WorkResult> => {
+    try {
+      return { requeueAfterMs: await work(key, stopping.signal) };
+    } catch (error) {
+      return { error };
+    }
+  };
+
   const run = async (
     item: Item,
     waitedMs: number,
     started: number,
     turn = { reconciles: 1, began: started },
   ): Promise<void> => {
-    let error: unknown;
-    let failed = false;
-    let requeueAfterMs: number | undefined;
-    try {
-      requeueAfterMs = await work(item.key, stopping.signal);
-    } catch (thrown) {
-      failed = true;
-      error = thrown;
-    }
+    const result = await attempt(item.key);
     const ended = clock.elapsed();
+    reschedule(item, result, ended);
     const hasTurn = turn.reconciles < TURN.reconciles && ended - turn.began < TURN.ms;
-    if (requeueAfterMs === 0 && hasTurn && !item.forgotten && !stopping.signal.aborted) {
-      Object.assign(item, { failures: 0, notBefore: 0, dueAt: undefined, runningSince: ended });
-      try {
-        options.onOutcome?.({ key: item.key, waitedMs, ranMs: ended - started, failures: 0 });
-      } finally {
-        await run(item, 0, ended, { ...turn, reconciles: turn.reconciles + 1 });
-      }
-      return;
+    const keepsWorker = result.requeueAfterMs === 0 && hasTurn && !item.forgotten && !stopping.signal.aborted;
+    if (keepsWorker) begin(item, ended);
+    else release(item);
+    try {
+      const { key, failures } = item;
+      const thrown = 'error' in result ? { error: result.error } : {};
+      options.onOutcome?.({ key, waitedMs, ranMs: ended - started, failures, ...thrown });
+    } finally {
+      if (keepsWorker) await run(item, 0, ended, { ...turn, reconciles: turn.reconciles + 1 });
     }
-    item.runningSince = undefined;
-    running.delete(item);
-    shares.release(item);
-    // Do not count the key's own reconcile as time spent waiting for a worker.
-    if (item.dueAt !== undefined) item.dueAt = Math.max(item.dueAt, ended);
-    if (failed && !item.forgotten) {
-      item.failures += 1;
-      requeueAfterMs = backOffMs(item.failures, error);
-      item.notBefore = ended + Math.min(requeueAfterMs, MIN_RETRY_DELAY_MS);
-      if (item.dueAt !== undefined) item.dueAt = Math.max(item.dueAt, item.notBefore);
-    } else {
-      item.failures = 0;
-      item.notBefore = 0;
-    }
-    if (requeueAfterMs !== undefined && !item.forgotten) {
-      const dueAt = ended + requeueAfterMs;
-      item.dueAt = item.dueAt === undefined ? dueAt : Math.min(item.dueAt, dueAt);
-    }
-    if (item.dueAt === undefined) items.delete(item.key);
-    else arm(item);
-    const { failures } = item;
-    options.onOutcome?.({ key: item.key, waitedMs, ranMs: ended - started, failures, ...(failed ? { error } : {}) });
   };
 
   const pump = (): void => {
@@ -181,10 +192,7 @@ export const createWorkQueue = (options: WorkQueueOptions): WorkQueue => {
       const item = shares.take();
       if (item === undefined) return;
       const started = clock.elapsed();
-      const waitedMs = started - (item.dueAt ?? started);
-      // Clear this before the reconcile starts, so that any later enqueue schedules another one.
-      item.dueAt = undefined;
-      item.runningSince = started;
+      const waitedMs = begin(item, started);
       running.set(
         item,
         Promise.resolve()
