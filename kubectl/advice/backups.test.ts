@@ -62,9 +62,12 @@ describe('advice about backups', () => {
     };
     const unschedulable = await adviceFor({ conditions: [condition('PodScheduled', 'False', 'Unschedulable')] });
     assert.match(unschedulable, /describe pod demo-backup-search.*nodeSelector/s);
-    const unpulled = await adviceFor({ containerStatuses: [{ state: { waiting: { reason: 'ImagePullBackOff' } } }] });
-    assert.match(unpulled, /describe pod demo-backup-search/);
-    assert.doesNotMatch(unschedulable + unpulled, /resolve automatically/);
+    assert.doesNotMatch(unschedulable, /resolve automatically/);
+    for (const reason of ['ImagePullBackOff', 'RegistryUnavailable', 'CreateContainerConfigError']) {
+      const waiting = await adviceFor({ containerStatuses: [{ state: { waiting: { reason } } }] });
+      assert.match(waiting, /describe pod demo-backup-search/);
+      assert.doesNotMatch(waiting, /resolve automatically/);
+    }
     assert.match(await adviceFor({ phase: 'Failed' }), /resolve automatically/);
   });
 

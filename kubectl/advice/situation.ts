@@ -1,5 +1,6 @@
 /** What advice may depend on besides a reason. A field is undefined if it is unknown. */
 
+import { CREATION_ERRORS } from '../../api/creation-errors.ts';
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { LABELS, SEED_ROLE } from '../../api/names.ts';
 import { hasTrait } from '../../api/reason-traits.ts';
@@ -107,7 +108,7 @@ const findBlockedSeedPod = ({ pods }: ObservedCluster): Situation['blockedSeedPo
     const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = status;
     const isUnschedulable = conditions.some(({ reason }) => reason === 'Unschedulable');
     const cannotBeCreated = [...initContainerStatuses, ...containerStatuses].some(({ state }) =>
-      /Image|CreateContainer/.test(state?.waiting?.reason ?? ''),
+      CREATION_ERRORS.has(state?.waiting?.reason),
     );
     if (isUnschedulable || cannotBeCreated) return { name, isUnschedulable };
   }

@@ -1,6 +1,7 @@
 /** Describes why the containers of a member's Pod do not start or keep running. */
 
 import type { MemberDetails } from '../../../api/conditions.ts';
+import { CREATION_ERRORS } from '../../../api/creation-errors.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { truncateMessage } from '../cluster/conditions.ts';
 import type { ObservedContainer, ObservedPod } from '../cluster/observed.ts';
@@ -23,26 +24,6 @@ const SIDECAR_READY_TIMEOUT_MS = 120_000;
 
 export const withoutReplacement = (message: string, shorter: string): MemberDetails =>
   shorter === message ? {} : { messageWithoutReplacement: truncateMessage(shorter) };
-
-/** The kubelet tries again after 10, 30 and 70 seconds, and reports the last error for as long as the next pull takes. */
-const PULL = { reason: 'ImagePullFailed', lastsAfterMs: 90_000 } as const;
-/** These do not depend on a registry. */
-const IMAGE = { reason: 'ImagePullFailed', lastsAfterMs: 20_000 } as const;
-const CREATE = { reason: 'ContainerNotCreated', lastsAfterMs: 20_000 } as const;
-
-/** The reasons with which the kubelet and CRI-O keep a container waiting, and how long they take to pass if they do. */
-const CREATION_ERRORS = new Map<string | undefined, typeof PULL | typeof IMAGE | typeof CREATE>([
-  ['ErrImagePull', PULL],
-  ['ImagePullBackOff', PULL],
-  ['RegistryUnavailable', PULL],
-  ['SignatureValidationFailed', PULL],
-  ['ImageInspectError', PULL],
-  ['InvalidImageName', IMAGE],
-  ['ErrImageNeverPull', IMAGE],
-  ['CreateContainerConfigError', CREATE],
-  ['CreateContainerError', CREATE],
-  ['RunContainerError', CREATE],
-]);
 
 /** Why the kubelet cannot pull the container's image or create it. */
 export const creationProblem = ({ waitingReason, waitingMessage }: ObservedContainer): PodProblem | undefined => {
