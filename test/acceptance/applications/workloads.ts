@@ -138,11 +138,13 @@ const API_SERVER = 'kube-apiserver';
 const apiServer = async (name = API_SERVER): Promise<Workload> => {
   const build = kubernetesBuild(versions.kubernetes);
   await ensureBuilds([build]);
-  const [container] = await readSettings('kube-apiserver');
+  const secretName = `${name}-etcd`;
+  const [inGuide] = await readSettings('kube-apiserver');
+  const container: object = JSON.parse(JSON.stringify(inGuide).replaceAll(`${API_SERVER}-etcd`, secretName));
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   return {
     name,
-    secretName: `${name}-etcd`,
+    secretName,
     container: {
       ...container,
       command: [
