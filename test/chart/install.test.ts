@@ -9,7 +9,7 @@ import { run } from '../../scripts/lib/command.ts';
 import { helmVersions, oldestKubernetes, versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
-import { cases } from '../e2e/variants.ts';
+import { cases, variant } from '../e2e/variants.ts';
 import { type ApiServer, startApiServer } from '../schema/apiserver.ts';
 import { convertXrd } from '../schema/definitions.ts';
 import {
@@ -77,7 +77,7 @@ for (const [helmVersion, kubernetes] of cases<readonly [string, string]>(
       assert.match(await run(['sh', '-ec', commands], { env }), /demo created\nNAME .*\ndemo /);
     });
 
-    test('an upgrade recreates the baseline only if it changed, because that briefly removes it', async () => {
+    variant('an upgrade recreates the baseline only if it changed, because that briefly removes it', async () => {
       const first = await field('etcdpolicy/baseline', '.metadata.uid');
       await install();
       assert.equal(await field('etcdpolicy/baseline', '.metadata.uid'), first);
@@ -85,7 +85,7 @@ for (const [helmVersion, kubernetes] of cases<readonly [string, string]>(
       assert.equal(await field('etcdpolicy/baseline', '.spec.mode'), 'Enforce');
     });
 
-    test("an upgrade keeps the user's changes to the baseline", async () => {
+    variant("an upgrade keeps the user's changes to the baseline", async () => {
       const setMode = (mode: string): Promise<string> =>
         server.kubectl('patch', 'etcdpolicy/baseline', '--type=merge', '-p', JSON.stringify({ spec: { mode } }));
       const first = await field('etcdpolicy/baseline', '.metadata.uid');
@@ -97,7 +97,7 @@ for (const [helmVersion, kubernetes] of cases<readonly [string, string]>(
       await setMode('Enforce');
     });
 
-    test('uninstalling keeps the definitions, and reinstalling updates them', async () => {
+    variant('uninstalling keeps the definitions, and reinstalling updates them', async () => {
       const columns = '.spec.versions[0].additionalPrinterColumns[*].name';
       const uid = await field(`xrd/${DEFINITION}`, '.metadata.uid');
       const current = await field(`xrd/${DEFINITION}`, columns);
@@ -111,7 +111,7 @@ for (const [helmVersion, kubernetes] of cases<readonly [string, string]>(
       assert.equal(await field(`xrd/${DEFINITION}`, columns), current);
     });
 
-    test('a kubectl installation is adopted and updated, which needs --force-conflicts in Helm 4', async () => {
+    variant('a kubectl installation is adopted and updated, which needs --force-conflicts in Helm 4', async () => {
       const column = '.spec.versions[0].additionalPrinterColumns[0].name';
       const current = await field(`xrd/${DEFINITION}`, column);
       await onServer('uninstall', name);
@@ -124,7 +124,7 @@ for (const [helmVersion, kubernetes] of cases<readonly [string, string]>(
     });
 
     if (isHelm4) {
-      test('the same command upgrades a release that Helm 3 installed', async () => {
+      variant('the same command upgrades a release that Helm 3 installed', async () => {
         const helm3 = await helmOfVersion(helmVersions.default);
         await onServer('uninstall', name);
         await helm3(...INSTALL, ...connectionFlags(server));

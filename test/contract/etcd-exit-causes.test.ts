@@ -11,7 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { type EtcdConfig, etcdConfigFile, listenURL, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
 import { classifyExit, type ExitCause } from '../../runtime/core/pods/exit-causes.ts';
-import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
+import { etcdVersionCases } from '../e2e/variants.ts';
 import { type EtcdExit, EtcdWorkbench } from './etcd-process.ts';
 import { buildConfig, freeAddress } from './etcd-real.ts';
 
@@ -99,7 +99,7 @@ const invalidSettings: readonly (readonly [key: string, value: string, ExitCause
   ['initial-cluster', '"b=http://127.0.0.1:1"', 'WrongConfig', /couldn't find local name "a"/],
 ];
 
-for (const version of memberEtcdVersions) {
+for (const version of etcdVersionCases) {
   describe(`the termination message of etcd ${version}`, () => {
     for (const [what, cause, damage] of damages) {
       test(`shows ${cause} after a restart with ${what}`, async () => {

@@ -21,7 +21,7 @@ import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.
 import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.ts';
 import { type EtcdConfig, etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
-import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
+import { etcdVersionCases } from '../e2e/variants.ts';
 import { EtcdWorkbench } from './etcd-process.ts';
 import { buildConfig, freeAddress } from './etcd-real.ts';
 import { eventually } from './eventually.ts';
@@ -388,7 +388,7 @@ const DEFAULTS: EtcdMemberOptions = Object.fromEntries(
   ),
 );
 
-for (const version of memberEtcdVersions) {
+for (const version of etcdVersionCases) {
   describe(`options of etcd ${version}`, { concurrency: 6 }, () => {
     // Options that share an effect are tested once.
     for (const [{ observe, cases }, name] of new Map(Object.entries(EFFECTS).map(([name, effect]) => [effect, name]))) {

@@ -17,8 +17,8 @@ export const exceptions: Exceptions = {
   },
   // Tests with random kills do not belong here: they look for races, which a retry would hide.
   retries: {
-    'test/e2e/faults/cert-manager.test.ts': 'Crossplane backs off while the CRDs of cert-manager are missing',
-    'test/e2e/faults/control-plane.test.ts': 'kubelets and controllers back off while the API server is down',
+    'test/e2e/faults/cert-manager.variant.ts': 'Crossplane backs off while the CRDs of cert-manager are missing',
+    'test/e2e/faults/control-plane.variant.ts': 'kubelets and controllers back off while the API server is down',
     'test/e2e/faults/node-loss.test.ts': 'the kubelet restarts containers with a back-off after its node was off',
   },
 };

@@ -74,12 +74,12 @@ export const schemaTests: FileSet = { include: ['test/schema/*.test.ts'], exclud
 
 /** These tests stop nodes or the API server, so the cluster is checked and repaired between them. */
 const machineFaults = [
-  'test/e2e/faults/{control-plane,node-loss}.test.ts',
-  'test/e2e/faults/{function-loss,restore-kills}.variant.ts',
+  'test/e2e/faults/node-loss.test.ts',
+  'test/e2e/faults/{control-plane,function-loss,restore-kills}.variant.ts',
 ];
 
 /** These tests inject faults that do not affect each other, so they run concurrently. */
-const isolatedFaults = ['test/e2e/faults/{cert-manager,drain,snapshot-kills}.test.ts'];
+const isolatedFaults = ['test/e2e/faults/drain.test.ts', 'test/e2e/faults/{cert-manager,snapshot-kills}.variant.ts'];
 
 /** This test taints all nodes and reconfigures the operator, so no other test may use the cluster meanwhile. */
 const restrictedTests = 'test/e2e/restricted/*.test.ts';
@@ -162,7 +162,7 @@ export const parts: readonly Part[] = [
       {
         files: [
           {
-            include: ['test/contract/**/*.test.ts', 'runtime/adapters/etcd/**/*.test.ts'],
+            include: [testsIn('test/contract'), 'runtime/adapters/etcd/**/*.test.ts'],
             exclude: [...contractsOnCluster, ...nodeOnlyContracts],
           },
         ],

@@ -16,7 +16,6 @@ import { assertSingleCluster, leaderAndFollower, reachable } from '../identity.t
 import { allKinds, connected, inNamespace, type TestNamespace } from '../namespace.ts';
 import { createCa, peerIdentity, tlsSecret } from '../own-secrets.ts';
 import { authSpec, certificatesOf, mutualTlsSpec, readValue, rootSecret, securedCluster } from '../secured-cluster.ts';
-import { variant } from '../variants.ts';
 
 const { cluster } = await connected();
 const SLOW_WAIT = { deadlineMs: 240_000 };
@@ -74,7 +73,7 @@ describe('an idle cluster', () => {
     }),
   );
 
-  variant(
+  test(
     'with TLS and authentication can be upgraded, rotate its CA, and be restored, paused and resumed',
     { skip: cluster.local && cluster.s3 !== undefined ? false : 'needs an S3 server and direct access to the Pods' },
     inNamespace('quiet-guarded', async (ns, t) => {

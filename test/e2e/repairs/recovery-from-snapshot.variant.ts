@@ -34,7 +34,6 @@ import {
   rootSecret,
   securedCluster,
 } from '../secured-cluster.ts';
-import { variant } from '../variants.ts';
 import { killEtcd, signalEtcd } from '../volume.ts';
 
 const { cluster } = await connected();
@@ -257,7 +256,7 @@ describe('a lost cluster', { skip }, () => {
     }),
   );
 
-  variant(
+  test(
     'with in-memory storage, TLS and authentication recovers from an encrypted snapshot, with the root password from the Secret',
     inNamespace('memory-from-snapshot', async (ns, t) => {
       const bucket = await ensureBucket(cluster, 'e2e-recovery');

@@ -19,7 +19,6 @@ import {
   waitForConsentRequest,
   waitForOldMembers,
 } from '../takeover.ts';
-import { variant } from '../variants.ts';
 
 const KEYS = 20_000;
 
@@ -74,7 +73,7 @@ describe('an existing cluster', () => {
     }),
   );
 
-  variant(
+  test(
     'of cozystack/etcd-operator is taken over under the same names',
     inNamespace('takeover-go', async (ns, t) => {
       const names = await applyCozystackCluster(ns, etcdCluster('prod'));

@@ -26,7 +26,6 @@ import { allKinds, inNamespace, type TestNamespace } from '../namespace.ts';
 import { applyIntermediateCertificates, applyOwnCertificates, ownTls, uniqueCa } from '../own-certificates.ts';
 import { createIntermediateCa, tlsSecret } from '../own-secrets.ts';
 import { readClientTls, secureTraffic, servedFingerprint } from '../secure-traffic.ts';
-import { variant } from '../variants.ts';
 
 const NAME = 'demo';
 const quorums = allKinds.etcdquorums as Resource<EtcdQuorum>;
@@ -202,7 +201,7 @@ const rotateCa = ({ tls, provide, client, pods }: CertificateSource) =>
 
 describe('CA rotation under write load', { concurrency: 2 }, () => {
   test('takes two rolling restarts and rejects no client when the user replaces all Secrets at once', rotateCa(own));
-  variant(
+  test(
     "takes at most three rolling restarts and rejects no client when the CAs of cert-manager's issuers change",
     rotateCa(issued),
   );
