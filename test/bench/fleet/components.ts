@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { Deployment } from 'kubernetes-types/apps/v1.js';
 import type { Container } from 'kubernetes-types/core/v1.js';
 import { binaryPath, builds } from '../../../scripts/lib/builds.ts';
+import { toStderr } from '../../../scripts/lib/progress.ts';
 import type * as bundling from '../../../scripts/release/bundle.ts';
 import { findDaemon, startDaemon, stopDaemon } from '../../cluster/processes.ts';
 import { type Installation, writeFiles } from './install.ts';
@@ -17,7 +18,10 @@ export type Components = {
   /** Restarts the component with settings that trade memory for CPU time. It must be stopped before a measurement. */
   startForSetup(name: Component): Promise<void>;
   stop(name: Component): Promise<void>;
-  /** @throws if a process has exited by itself */
+  /**
+   * Set-up overloads the API server, which can cost the runtime its Lease, so a process for set-up is restarted.
+   * @throws if any other has exited by itself
+   */
   check(): Promise<void>;
 };
 
@@ -73,6 +77,7 @@ export const buildComponents = async (
     join(installation.sources, 'scripts/release/bundle.ts')
   );
   const running = new Set<Component | 'simulator'>(['simulator']);
+  const inSetup = new Set<Component>();
   let checkedAt = 0;
 
   const nodeCommand = (name: ProgramName): Command => {
@@ -117,9 +122,11 @@ export const buildComponents = async (
     startForSetup: async (name) => {
       await components.stop(name);
       await components.start(name, SETUP_MEMORY_MIB, SETUP_ENV);
+      inSetup.add(name);
     },
     stop: async (name) => {
       running.delete(name);
+      inSetup.delete(name);
       await stopDaemon(fleetDaemon(directory, name), name === 'crossplane' ? 0 : 30_000);
       // The threads of a killed process keep its ports open for a moment after the main thread has exited.
       await waitForCount(`the ports of ${name} to close`, 1, () =>
@@ -132,6 +139,11 @@ export const buildComponents = async (
     check: async () => {
       if (performance.now() - checkedAt < 1_000) return;
       checkedAt = performance.now();
+      for (const name of [...inSetup]) {
+        if ((await findDaemon(fleetDaemon(directory, name))) !== undefined) continue;
+        toStderr(`  restarting the ${name}, which has exited`);
+        await components.startForSetup(name);
+      }
       for (const name of running) await requirePid(fleetDaemon(directory, name));
     },
   };
