@@ -9,6 +9,7 @@ import { secondsSince, toStderr } from '../../../scripts/lib/progress.ts';
 import { versions } from '../../../scripts/lib/versions.ts';
 import type { Fleet } from './context.ts';
 import { STUCK_PREFIX } from './layout.ts';
+import { waitUntilCalm } from './usage.ts';
 
 export const MEMBERS = 3;
 const PER_NAMESPACE = 10;
@@ -165,6 +166,8 @@ export const populate = async (fleet: Fleet, prefix: string, size: number): Prom
     report('settled');
   }
   await fleet.stop('runtime');
+  // Stopping the function would fail the compositions in progress, and the runtime must not start on a busy machine.
+  if (!isStuck) await waitUntilCalm(fleet, size);
   await fleet.stop('function');
   await fleet.start('function');
 };
