@@ -42,6 +42,16 @@ test('an injected init container is reported if it keeps the steps from starting
   assert.equal(seed?.problem && describeSeedProblem(seed.problem), 'setup ended with 1: no iptables');
 });
 
+test('a failed pull reads the same during an attempt and during the back-off, so the status does not change', () => {
+  const problem = (reason: string, message: string) =>
+    observe('Pending', { fetch: { waiting: { reason, message } } }, { report: INITIALIZING })?.problem;
+  const backOff = problem('ImagePullBackOff', 'Back-off pulling image');
+  assert.match(backOff === undefined ? '' : describeSeedProblem(backOff), /fetch: the image .* cannot be pulled/);
+  for (const reason of ['ErrImagePull', 'RegistryUnavailable', 'SignatureValidationFailed'])
+    assert.deepEqual(problem(reason, 'read tcp 10.0.0.1:41234'), backOff, reason);
+  assert.notDeepEqual(problem('InvalidImageName', 'invalid reference format'), backOff);
+});
+
 test('an OOM kill of the fetch step names the limit to raise, and when it happened', () => {
   const fetch = { terminated: { exitCode: 137, reason: 'OOMKilled', finishedAt: '1970-01-01T00:05:00Z' } };
   const seed = observe('Failed', { fetch }, { report: INITIALIZING });

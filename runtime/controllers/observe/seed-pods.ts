@@ -1,5 +1,6 @@
 /** Observes a seed Pod's progress and whatever is blocking it. */
 import type { Pod } from 'kubernetes-types/core/v1.js';
+import { CREATION_ERRORS } from '../../../api/creation-errors.ts';
 import { ANNOTATIONS, CONTAINER, LABELS, SEED_ROLE } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedPod, ObservedSeed, SeedProblem } from '../../core/cluster/observed.ts';
@@ -56,13 +57,10 @@ export const observedSeed = (pod: Stored<Pod>): ObservedSeed | undefined => {
       return [outOfMemory(name, exitCode, `it needed more memory than ${memoryLimit(name, spec)}${advice}`)];
     }
     const { reason, message } = state?.waiting ?? {};
-    // Omit the kubelet's message, which changes on every attempt and would cause a status update each time.
-    if (reason?.includes('Image') === true)
-      return [
-        setupProblem(
-          `${name}: the image ${image} cannot be pulled (${reason.replace('ErrImagePull', 'ImagePullBackOff')})`,
-        ),
-      ];
+    const error = CREATION_ERRORS.get(reason);
+    // The kubelet's reason and message change with every attempt, which would cause a status update each time.
+    if (error?.reason === 'ImagePullFailed')
+      return [setupProblem(`${name}: the image ${image} cannot be pulled (${error.betweenAttempts ?? reason})`)];
     return message === undefined || reason === 'PodInitializing'
       ? []
       : [setupProblem(`${name}: ${reason}: ${message}`)];
