@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { afterEach, describe, test } from 'node:test';
 import { type FakeClock, fakeClock } from '../../../test/fakes/fake-clock.ts';
 import { type FakeKube, startFakeKube } from '../../../test/fakes/fake-kube.ts';
@@ -96,6 +97,25 @@ describe('the leader lease', () => {
     assert.equal(a.lease.leads(), true);
     assert.equal(a.lease.signal.aborted, false);
     assert.equal(b.lease.leads(), false);
+  });
+
+  test('stays with a holder whose renewals each take just under their deadline', async () => {
+    const fake = await server();
+    const clock = fakeClock();
+    const fourRenewals = Promise.withResolvers<void>();
+    let renewals = 0;
+    const mergePatch: Kube['mergePatch'] = async (...call) => {
+      if (renewals < 4) await clock.advance(4500);
+      renewals += 1;
+      if (renewals === 4) fourRenewals.resolve();
+      return fake.kube.mergePatch(...call);
+    };
+    const { lease } = contend({ ...fake, kube: { ...fake.kube, mergePatch } }, clock, 'a');
+    while (renewals < 4 && !lease.signal.aborted) {
+      await Promise.race([clock.armed(LEADER), fourRenewals.promise, once(lease.signal, 'abort')]);
+      if (clock.pending() === LEADER) await clock.advance(clock.nextIn() ?? 0);
+    }
+    assert.equal(lease.leads(), true);
   });
 
   test('is lost ten seconds after the last successful renewal, before another process can acquire it', async () => {

@@ -169,6 +169,8 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
 
   const run = async (): Promise<void> => {
     while (!stopping.signal.aborted) {
+      // Measured from the start of the attempt, because a pause after a slow response would use up the renew deadline.
+      const nextAt = clock.elapsed() + retryMs * (0.9 + 0.2 * random());
       try {
         await attempt();
       } catch (error) {
@@ -180,7 +182,7 @@ export const contendForLease = (options: LeaderLeaseOptions): LeaderLease => {
           continue;
         }
       }
-      await sleep(clock, retryMs * (0.9 + 0.2 * random()), stopping.signal);
+      await sleep(clock, nextAt - clock.elapsed(), stopping.signal);
     }
     acquired.reject(new KubeError('Cancelled', `lease ${namespace}/${name}: Cancelled: candidacy ended`));
   };
