@@ -19,10 +19,12 @@ export type Components = {
   startForSetup(name: Component): Promise<void>;
   stop(name: Component): Promise<void>;
   /**
-   * Set-up overloads the API server, which can cost the runtime its Lease, so a process for set-up is restarted.
-   * @throws if any other has exited by itself
+   * An overloaded API server can cost the runtime its Lease, so it is restarted as a kubelet would restart it.
+   * @throws if any other process has exited by itself
    */
   check(): Promise<void>;
+  /** How often `check` has restarted the runtime, whose counters and CPU time then begin at zero. */
+  restarts(): number;
 };
 
 const SETUP_MEMORY_MIB = 4_096;
@@ -77,7 +79,8 @@ export const buildComponents = async (
     join(installation.sources, 'scripts/release/bundle.ts')
   );
   const running = new Set<Component | 'simulator'>(['simulator']);
-  const inSetup = new Set<Component>();
+  let restartRuntime: (() => Promise<void>) | undefined;
+  let restarts = 0;
   let checkedAt = 0;
 
   const nodeCommand = (name: ProgramName): Command => {
@@ -110,23 +113,25 @@ export const buildComponents = async (
   const components: Components = {
     start: async (name, memoryMiB, overrides) => {
       const daemon = fleetDaemon(directory, name);
-      if ((await findDaemon(daemon)) === undefined) {
-        if (name !== 'crossplane')
-          await announceMemoryLimit(memoryMiB ?? memoryLimitMiB(findContainer(installation, name)));
-        const { argv, env } = name === 'crossplane' ? crossplaneCommand(directory) : nodeCommand(name);
-        await startDaemon(daemon, argv, { ...env, ...overrides });
-      }
-      await waitForStart(daemon, () => fetchLocal(FLEET_PORTS[name].health, '/readyz'));
+      const { argv, env } = name === 'crossplane' ? crossplaneCommand(directory) : nodeCommand(name);
+      const launch = async (): Promise<void> => {
+        if ((await findDaemon(daemon)) === undefined) {
+          if (name !== 'crossplane')
+            await announceMemoryLimit(memoryMiB ?? memoryLimitMiB(findContainer(installation, name)));
+          await startDaemon(daemon, argv, { ...env, ...overrides });
+        }
+        await waitForStart(daemon, () => fetchLocal(FLEET_PORTS[name].health, '/readyz'));
+      };
+      await launch();
+      if (name === 'runtime') restartRuntime = launch;
       running.add(name);
     },
     startForSetup: async (name) => {
       await components.stop(name);
       await components.start(name, SETUP_MEMORY_MIB, SETUP_ENV);
-      inSetup.add(name);
     },
     stop: async (name) => {
       running.delete(name);
-      inSetup.delete(name);
       await stopDaemon(fleetDaemon(directory, name), name === 'crossplane' ? 0 : 30_000);
       // The threads of a killed process keep its ports open for a moment after the main thread has exited.
       await waitForCount(`the ports of ${name} to close`, 1, () =>
@@ -139,13 +144,14 @@ export const buildComponents = async (
     check: async () => {
       if (performance.now() - checkedAt < 1_000) return;
       checkedAt = performance.now();
-      for (const name of [...inSetup]) {
-        if ((await findDaemon(fleetDaemon(directory, name))) !== undefined) continue;
-        toStderr(`  restarting the ${name}, which has exited`);
-        await components.startForSetup(name);
+      if (running.has('runtime') && (await findDaemon(fleetDaemon(directory, 'runtime'))) === undefined) {
+        toStderr('  restarting the runtime, which has exited');
+        restarts += 1;
+        await restartRuntime?.();
       }
       for (const name of running) await requirePid(fleetDaemon(directory, name));
     },
+    restarts: () => restarts,
   };
   for (const program of Object.values(programs)) {
     await components.stop(program.name);

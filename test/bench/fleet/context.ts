@@ -21,7 +21,7 @@ export type Fleet = Components & {
   readonly kube: Kube;
   readonly clusters: WatchCache<EtcdCluster>;
   readonly quorums: WatchCache<EtcdQuorum>;
-  /** Waits until `count` reaches `wanted`, and fails as soon as a process exits. */
+  /** Waits until `count` reaches `wanted`, and `check`s the processes meanwhile. */
   waitFor(what: string, wanted: number, count: () => number | Promise<number>): Promise<void>;
 };
 

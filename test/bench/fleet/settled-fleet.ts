@@ -26,8 +26,10 @@ const RESTART_GOAL_SECONDS = 60;
 /** The longest time for which writes are counted after a restart, and for which a reported outage is measured. */
 const AFTERMATH_SECONDS = 60;
 
-const waitAftermath = ({ settings }: Fleet): Promise<void> =>
-  pause(Math.min(AFTERMATH_SECONDS, settings.windowSeconds) * 1_000);
+const waitAftermath = async ({ settings, check }: Fleet): Promise<void> => {
+  await pause(Math.min(AFTERMATH_SECONDS, settings.windowSeconds) * 1_000);
+  await check();
+};
 
 const command = (path: string): Promise<string> => fetchLocal(FLEET_PORTS.simulator, path, 'POST');
 
@@ -62,6 +64,7 @@ const measureRestart = async (fleet: Fleet, size: number): Promise<void> => {
   const title = `${size} after a restart`;
   await fleet.stop('runtime');
   await command('/forget-checks');
+  const restarts = fleet.restarts();
   const start = performance.now();
   await startRuntime(fleet);
   print(`${title}: runtime ready`, secondsFrom(start), 's');
@@ -71,6 +74,7 @@ const measureRestart = async (fleet: Fleet, size: number): Promise<void> => {
     print(`${title}: runtime, CPU time until then`, (await sampleProcess(fleet, 'runtime')).cpuSeconds, 's');
   });
   await waitAftermath(fleet);
+  print(`${title}: lost Leases`, fleet.restarts() - restarts, '', 0);
   const writes = Object.entries(await countRequests()).filter(([request]) => isWrite(request));
   print(`${title}: writes to settled clusters`, sum(writes.map(([, count]) => count)), '', 0);
   printCounts('writes', Object.fromEntries(writes));
@@ -81,6 +85,7 @@ const measureRestart = async (fleet: Fleet, size: number): Promise<void> => {
 /** What the fleet has done so far. Unlike times, these depend little on what else the machine does. */
 const countWork = async (fleet: Fleet) => ({
   compositions: await countCompositions(),
+  restarts: fleet.restarts(),
   writes: sum(Object.entries(await countRequests()).map(([request, count]) => (isWrite(request) ? count : 0))),
   cpuSeconds: sum(await Promise.all(COMPONENTS.map(async (name) => (await sampleProcess(fleet, name)).cpuSeconds))),
 });
@@ -97,17 +102,20 @@ const measureZoneLoss = async (fleet: Fleet, size: number): Promise<void> => {
     }
     const after = await countWork(fleet);
     print(`${title}: compositions until then`, after.compositions - before.compositions, '');
+    print(`${title}: lost Leases until then`, after.restarts - before.restarts, '');
+    if (after.restarts > before.restarts) return;
     print(`${title}: runtime's writes until then`, after.writes - before.writes, '');
     print(`${title}: CPU time of all three until then`, after.cpuSeconds - before.cpuSeconds, 's');
   };
   await startWarmRuntime(fleet, size);
   await waitUntilCalm(fleet, size);
   const lost = `${size} lose a zone`;
+  const restarts = fleet.restarts();
   const usage = await measureUsage(fleet, `zone-${size}`, async () => {
     await timeChange('/lose-zone', lost, 'report it', (object) => object?.status?.readyMembers === MEMBERS - 1);
     await waitAftermath(fleet);
   });
-  printUsage(lost, usage);
+  if (fleet.restarts() === restarts) printUsage(lost, usage);
   await measureUsage(fleet, `zone-back-${size}`, () =>
     timeChange('/restore-zone', `${size} regain the zone`, 'whole', isWhole),
   );
