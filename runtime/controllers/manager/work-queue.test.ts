@@ -89,6 +89,16 @@ describe('the work queue', () => {
     assert.equal(outcomes.length, 6);
   });
 
+  test('lets a key finish its steps while the API server is slow, but not after ten seconds', async () => {
+    const { clock, queue, started, finish } = setup({ workers: 1 });
+    for (const key of ['slow', 'b']) queue.enqueue(key);
+    for (const ms of [5_000, 5_000]) {
+      await clock.advance(ms);
+      await finish('slow', 0);
+    }
+    assert.deepEqual(started, ['slow@0', 'slow@5000', 'b@10000']);
+  });
+
   test('uses the earliest of several requested times', async () => {
     const { clock, queue, started } = setup();
     queue.enqueue('a', 5000);

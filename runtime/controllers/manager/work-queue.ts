@@ -70,9 +70,9 @@ const MAX_BACKOFF_MS = 60_000;
 /**
  * A key that asks for its next reconcile at once keeps its worker until it has reached either limit. When all clusters
  * need the same few quick steps, as after the loss of a zone, going to the back after each would let none of them finish
- * before the last round.
+ * before the last round. Under that load a single reconcile takes seconds, so the time only stops long-running steps.
  */
-const TURN = { reconciles: 4, ms: 2_000 };
+const TURN = { reconciles: 4, ms: 10_000 };
 
 type Item = {
   key: string;
