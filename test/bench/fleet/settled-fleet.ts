@@ -8,6 +8,7 @@ import {
   countRequests,
   loadBaseline,
   measureUsage,
+  measureWindow,
   print,
   printCounts,
   printUsage,
@@ -48,7 +49,7 @@ const startWarmRuntime = async (fleet: Fleet, size: number): Promise<void> => {
 const measureSteadyState = async (fleet: Fleet, size: number): Promise<void> => {
   await startWarmRuntime(fleet, size);
   await waitUntilCalm(fleet, size);
-  const usage = await measureUsage(fleet, `steady-${size}`);
+  const usage = await measureWindow(fleet, `steady-${size}`);
   printUsage(`${size} settled`, usage, RUNTIME_GOAL);
   const base = await loadBaseline<Usage['runtime'] & { size: number }>(fleet);
   if (base === undefined || base.size === size) await saveBaseline(fleet, { size, ...usage.runtime });
@@ -74,7 +75,7 @@ const measureRestart = async (fleet: Fleet, size: number): Promise<void> => {
     print(`${title}: runtime, CPU time until then`, (await sampleProcess(fleet, 'runtime')).cpuSeconds, 's');
   });
   await waitAftermath(fleet);
-  print(`${title}: lost Leases`, fleet.restarts() - restarts, '', 0);
+  print(`${title}: further restarts of the runtime`, fleet.restarts() - restarts, '', 0);
   const writes = Object.entries(await countRequests()).filter(([request]) => isWrite(request));
   print(`${title}: writes to settled clusters`, sum(writes.map(([, count]) => count)), '', 0);
   printCounts('writes', Object.fromEntries(writes));
@@ -102,7 +103,7 @@ const measureZoneLoss = async (fleet: Fleet, size: number): Promise<void> => {
     }
     const after = await countWork(fleet);
     print(`${title}: compositions until then`, after.compositions - before.compositions, '');
-    print(`${title}: lost Leases until then`, after.restarts - before.restarts, '');
+    print(`${title}: restarts of the runtime until then`, after.restarts - before.restarts, '');
     if (after.restarts > before.restarts) return;
     print(`${title}: runtime's writes until then`, after.writes - before.writes, '');
     print(`${title}: CPU time of all three until then`, after.cpuSeconds - before.cpuSeconds, 's');
@@ -110,12 +111,11 @@ const measureZoneLoss = async (fleet: Fleet, size: number): Promise<void> => {
   await startWarmRuntime(fleet, size);
   await waitUntilCalm(fleet, size);
   const lost = `${size} lose a zone`;
-  const restarts = fleet.restarts();
   const usage = await measureUsage(fleet, `zone-${size}`, async () => {
     await timeChange('/lose-zone', lost, 'report it', (object) => object?.status?.readyMembers === MEMBERS - 1);
     await waitAftermath(fleet);
   });
-  if (fleet.restarts() === restarts) printUsage(lost, usage);
+  if (usage !== undefined) printUsage(lost, usage);
   await measureUsage(fleet, `zone-back-${size}`, () =>
     timeChange('/restore-zone', `${size} regain the zone`, 'whole', isWhole),
   );

@@ -9,7 +9,7 @@ import { STUCK_PREFIX } from './layout.ts';
 import { createCluster, createNamespace, hasCondition, inNamespaces, isWhole, MEMBERS, populate } from './populate.ts';
 import {
   loadBaseline,
-  measureUsage,
+  measureWindow,
   print,
   printUsage,
   saveBaseline,
@@ -68,8 +68,8 @@ const timeDuringWave = async (fleet: Fleet): Promise<number> => {
   return Math.max(...times);
 };
 
-const measureWindow = async (fleet: Fleet, title: string, label: string): Promise<void> => {
-  const usage = await measureUsage(fleet, label);
+const printWindow = async (fleet: Fleet, title: string, label: string): Promise<void> => {
+  const usage = await measureWindow(fleet, label);
   printUsage(title, usage);
   const total = sum(Object.values(usage).map(({ cpuPercent }) => cpuPercent));
   print(`${title}: all three, share of one CPU`, total, '%', CPU_GOAL_PERCENT);
@@ -92,10 +92,10 @@ export const measureStuckFleet = async (fleet: Fleet, wanted: number): Promise<v
   await pause(fleet.settings.stuckSeconds * 1_000);
   const title = `${size} stuck`;
   // Every cluster becomes Degraded after five minutes, which falls into the first window.
-  const [wave] = await Promise.all([timeDuringWave(fleet), measureWindow(fleet, title, `stuck-${size}`)]);
+  const [wave] = await Promise.all([timeDuringWave(fleet), printWindow(fleet, title, `stuck-${size}`)]);
   print(`${title}: slowest new cluster while they turn Degraded`, wave, 's', WAVE_GOAL_S);
   await waitUntilCalm(fleet, size);
-  await measureWindow(fleet, `${title}, later`, `stuck-later-${size}`);
+  await printWindow(fleet, `${title}, later`, `stuck-later-${size}`);
 
   const busy = await timeTasks(fleet);
   for (const task of TASKS) {

@@ -98,12 +98,16 @@ export const snapshotHeap = async ({ settings, stop }: Fleet, label: string): Pr
   await stop('runtime');
 };
 
-/** Measures the mean CPU usage during `work`, which defaults to waiting for one window, and the memory at its end. */
+/**
+ * Measures the mean CPU usage during `work`, and the memory at its end. Returns undefined if the runtime was restarted
+ * meanwhile, which resets its counters.
+ */
 export const measureUsage = async (
   fleet: Fleet,
   label: string,
-  work: () => Promise<unknown> = () => pause(fleet.settings.windowSeconds * 1_000),
-): Promise<Usage> => {
+  work: () => Promise<unknown>,
+): Promise<Usage | undefined> => {
+  const restarts = fleet.restarts();
   const activity = await countActivity();
   const usage = await withProfiles(fleet, label, async () => {
     const first = await Promise.all(
@@ -117,8 +121,16 @@ export const measureUsage = async (
     });
     return Object.fromEntries(await Promise.all(entries)) as Usage;
   });
+  if (fleet.restarts() > restarts) return undefined;
   for (const [title, counts] of Object.entries(await countActivity())) printCounts(title, counts, activity[title]);
   console.log(`  load average: ${loadavg()[0]?.toFixed(1)}`);
+  return usage;
+};
+
+/** @throws if the runtime was restarted during the window */
+export const measureWindow = async (fleet: Fleet, label: string): Promise<Usage> => {
+  const usage = await measureUsage(fleet, label, () => pause(fleet.settings.windowSeconds * 1_000));
+  if (usage === undefined) throw new Error(`the runtime has exited during ${label}`);
   return usage;
 };
 
