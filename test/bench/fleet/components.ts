@@ -144,12 +144,15 @@ export const buildComponents = async (
     check: async () => {
       if (performance.now() - checkedAt < 1_000) return;
       checkedAt = performance.now();
-      if (running.has('runtime') && (await findDaemon(fleetDaemon(directory, 'runtime'))) === undefined) {
-        toStderr('  restarting the runtime, which has exited');
-        restarts += 1;
-        await restartRuntime?.();
+      for (const name of running) {
+        const daemon = fleetDaemon(directory, name);
+        if (name !== 'runtime') await requirePid(daemon);
+        else if ((await findDaemon(daemon)) === undefined) {
+          toStderr('  restarting the runtime, which has exited');
+          restarts += 1;
+          await restartRuntime?.();
+        }
       }
-      for (const name of running) await requirePid(fleetDaemon(directory, name));
     },
     restarts: () => restarts,
   };
