@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { glob, readFile, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
+import { concurrentFaults, serialFaults } from '../test/acceptance/plugin/faults/table.ts';
 import { helmVersions, kubernetesVersions, memberEtcdVersions, oldestKubernetes, versions } from './lib/versions.ts';
 import { anchorOf } from './site.ts';
 
@@ -103,4 +104,10 @@ test('every npm script that a page names exists', async () => {
     named.filter((name) => !(name in scripts)),
     [],
   );
+});
+
+test('the suite plugin-explain injects every fault that has a third-level heading in a runbook', async () => {
+  const runbooks = await Promise.all(pages.filter((page) => page.startsWith('docs/runbooks/')).map(read));
+  const described = [...runbooks.join('\n').matchAll(/^### (.*)$/gm)].map(([, fault]) => fault);
+  assert.deepEqual(Object.keys({ ...concurrentFaults, ...serialFaults }).toSorted(), described.toSorted());
 });

@@ -4,34 +4,14 @@
  */
 
 import assert from 'node:assert/strict';
-import { glob, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { eventually } from '../e2e/eventually.ts';
 import { recordHistory } from '../e2e/history.ts';
 import { allKinds, inNamespace } from '../e2e/namespace.ts';
 import { waitForAlertCondition } from './plugin/faults/alarms.ts';
 import { type Fault, TIMEOUT } from './plugin/faults/context.ts';
-import { briefDataFaults, dataFaults } from './plugin/faults/data.ts';
-import { memberFaults } from './plugin/faults/members.ts';
-import { nodeFaults } from './plugin/faults/nodes.ts';
-import { briefPodFaults, podFaults } from './plugin/faults/pods.ts';
-import { briefRestoreFaults, restoreFaults } from './plugin/faults/restores.ts';
-import { spaceFaults } from './plugin/faults/space.ts';
+import { concurrentFaults, serialFaults } from './plugin/faults/table.ts';
 import { openTerminal } from './plugin/terminal.ts';
-
-const concurrentFaults = { ...dataFaults, ...podFaults, ...spaceFaults, ...memberFaults, ...restoreFaults };
-const serialFaults = { ...briefPodFaults, ...briefDataFaults, ...briefRestoreFaults, ...nodeFaults };
-
-// In a runbook, every third-level heading names a fault.
-test('each fault in the runbooks is injected here', async () => {
-  const described: string[] = [];
-  for await (const page of glob(join(import.meta.dirname, '../../docs/runbooks/*.md'))) {
-    const headings = (await readFile(page, 'utf8')).matchAll(/^### (.*)$/gm);
-    described.push(...[...headings].map(([, fault = '']) => fault));
-  }
-  assert.deepEqual(Object.keys({ ...concurrentFaults, ...serialFaults }).toSorted(), described.toSorted());
-});
 
 const testFault = ([name, fault]: readonly [string, Fault]): void => {
   test(

@@ -44,6 +44,16 @@ const withPatch =
   };
 
 export const podFaults: Faults = {
+  'The Pod is refused': async ({ ns, expectExplanation: explains }) => {
+    const { pod } = await createClusterAndPickFollower(ns);
+    await ns.kubectl(['create', 'quota', 'pods', '--hard=pods=2']);
+    // A quota is not enforced until it has a status.
+    await ns.kubectl(['wait', 'quota/pods', '--for=jsonpath={.status.hard.pods}=2']);
+    await ns.kubectl(['delete', 'pod', pod.name]);
+    await explains(/PodRefused \(Stalled=True.*exceeded\s+quota.*describe resourcequotas/s);
+    await ns.kubectl(['delete', 'quota', 'pods']);
+    await ready(ns, 'demo', TIMEOUT);
+  },
   'The Pod cannot be scheduled': async (context) => {
     await createdWith(
       { resources: { requests: { memory: '900Gi' } } },
