@@ -208,13 +208,13 @@ async function announce(kubeconfig: string | undefined): Promise<void> {
   }
   requireCapableMachine();
   print('The demo installs missing Debian packages, starts a three-node Kubernetes with Crossplane on this machine,');
-  print('builds and installs the operator, and creates an etcd cluster. That takes about 3 minutes on two CPUs.');
+  print('builds and installs the operator, and creates an etcd cluster. That takes 2 to 3 minutes on two CPUs.');
   const tools = cachedTools();
   const missing = await absent(neededBuilds([], [], tools.kubernetes.version, tools));
   if (missing.length === 0) return;
   print(`\nFirst it puts ${missing.map(({ name }) => name).join(', ')} into ${cacheDirectory()}.`);
-  print('Downloading them takes a few minutes. Without the download hosts they are compiled, in up to 20 minutes,');
-  print('or about half of that if micromamba is on the PATH and can get Kubernetes from conda-forge.');
+  print('Downloading them takes a few minutes. Without the download hosts they are compiled, in 8 to 20 minutes,');
+  print('or a third less if micromamba is on the PATH and can get Kubernetes from conda-forge.');
 }
 
 async function demo(): Promise<void> {
