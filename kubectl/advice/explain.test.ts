@@ -7,7 +7,7 @@ import { findCondition } from '../../functions/composing/conditions.ts';
 import { resources } from '../../runtime/ports/kube.ts';
 import { OUT_OF_MEMORY } from '../../test/controllers/bad-commits/platform.ts';
 import { createHarness, type Harness } from '../../test/controllers/harness.ts';
-import { podName } from '../../test/controllers/holds/causes.ts';
+import { annotateVolume, podName, whileStopped } from '../../test/controllers/holds/causes.ts';
 import { bootstrappedWithTls } from '../../test/controllers/security/tls-secrets.ts';
 import { StatusError } from '../../test/fakes/fake-kube-store.ts';
 import { readCluster } from '../cli/read.ts';
@@ -143,6 +143,20 @@ describe('explain', () => {
       found.actions.map(({ id }) => id),
       ['saveSurvivor', 'recover'],
     );
+    harness.close();
+  });
+
+  it('says under which condition to recover a single member whose volume is an older copy', async () => {
+    const harness = createHarness();
+    harness.apply({ replicas: 1 });
+    await harness.settled();
+    await whileStopped(harness, 0, (name) => annotateVolume(harness, name, 'revisionFloor', '1000'));
+    await harness.advance(180_000);
+    const snapshots = [{ name: 'nightly', revision: '1000', takenAt: '2030-01-01T00:00:00Z' }];
+    harness.change(resources.etcdquorums, 'demo', ({ status }) => Object.assign(status ?? {}, { snapshots }));
+    const { waitsFor, actions } = await explain(harness);
+    assert.equal(waitsFor?.reason, 'QuorumLost');
+    assert.match(actions.at(-1)?.purpose ?? '', /^if the correct volume is lost, recover/);
     harness.close();
   });
 

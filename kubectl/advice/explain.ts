@@ -138,6 +138,7 @@ const selectEvents = (events: readonly Event[], conditionMessage: string): Event
   return shown;
 };
 
+/** Of items with the same key, the last one takes the place of the first. */
 const unique = <T>(items: readonly T[], key: (item: T) => string): T[] => [
   ...new Map(items.map((item) => [key(item), item])).values(),
 ];
@@ -214,6 +215,12 @@ const withoutWaiting = (remedy: Remedy): Remedy => ({
   actions: remedy.actions.filter((action) => !isWait(action)),
 });
 
+/** A recovery can lose data, so it follows everything that may bring the members back. */
+const withRecoveryLast = (remedies: readonly Remedy[]): Remedy[] => [
+  ...remedies.map((remedy) => ({ ...remedy, actions: remedy.actions.filter((action) => !isRecovery(action)) })),
+  { actions: remedies.flatMap(({ actions }) => actions.filter(isRecovery)) },
+];
+
 /** The cluster's remedy and those of its members, with the one for the cause first. */
 const collectRemedies = (
   { waitsFor, members = [] }: ClusterStatus,
@@ -243,14 +250,11 @@ const collectRemedies = (
   // A rollout waits for every member, whatever its problem.
   const isStopped =
     causes.length > 0 || (waitsFor.reason === 'RollingOut' && others.some(({ reason }) => reason !== 'NotReported'));
-  const { actions } = isStopped ? withoutWaiting(clusterRemedy) : clusterRemedy;
-  return [
+  return withRecoveryLast([
     ...causes.map(memberRemedy),
-    { ...clusterRemedy, actions: actions.filter((action) => !isRecovery(action)) },
+    isStopped ? withoutWaiting(clusterRemedy) : clusterRemedy,
     ...others.filter((problem) => !causes.includes(problem)).map(memberRemedy),
-    // A recovery can lose data, so it follows everything that may bring the members back.
-    { actions: actions.filter(isRecovery) },
-  ];
+  ]);
 };
 
 /** Nothing resolves automatically while the cluster is suspended. */

@@ -109,7 +109,7 @@ export const podFaults: Faults = {
   ),
   'etcd runs out of memory': createdWith(
     { resources: { limits: { memory: '10Mi' }, requests: { memory: '10Mi' } } },
-    /raise resources.limits.memory in the EtcdCluster:/,
+    /raise resources.limits.memory \(now 10Mi\) in the EtcdCluster:/,
   ),
   'The etcd version is older than the data': async ({ ns, expectExplanation: explains }) => {
     const { member } = await createClusterAndPickFollower(ns, { version: OLDER_VERSION });
