@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import type { EtcdClusterSpec } from '../../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdPolicy } from '../../../../api/generated/etcdpolicy.gen.ts';
+import { POD_SETUP_TIMEOUT_MS } from '../../../../runtime/core/pods/container-problems.ts';
 import { toStderr } from '../../../../scripts/lib/progress.ts';
 import { ensureProgram } from '../../../cluster/debian.ts';
 import { writer } from '../../../e2e/client.ts';
@@ -38,7 +39,7 @@ const withPatch =
     await applyPolicy(ns, { existing: 'Change', patches: [{ target: 'EtcdMember', operations: [operation] }] });
     t.after(() => ns.kubectl(['delete', 'etcdpolicy', ns.namespace]));
     await ns.apply(etcdCluster('demo', spec));
-    await explains(expected, { deadlineMs: 300_000 });
+    await explains(expected, { deadlineMs: POD_SETUP_TIMEOUT_MS + TIMEOUT.deadlineMs });
     await applyPolicy(ns, { existing: 'Change', patches: [] });
     await ready(ns, 'demo', TIMEOUT);
   };
