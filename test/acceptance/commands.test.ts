@@ -23,7 +23,7 @@ const extractCommands = (text: string): string[][] =>
 
 const NEEDS_FILES_OR_PERMISSIONS = /(^| )(-f|-k|--from-file|--patch-file|apply|config|can-i)\b/;
 const NEEDS_SHELL = /(^| )OBJECT\b|\$object\b|\$\(/;
-const THIRD_PARTY_KINDS = /aenix\.io|database\.coreos|argocd| tcp /;
+const THIRD_PARTY_KINDS = /aenix\.io|database\.coreos|platform\.example\.org|argocd| tcp /;
 
 /** These commands cannot run here, so only their flags are checked. */
 const FLAGS_ONLY = [NEEDS_FILES_OR_PERMISSIONS, NEEDS_SHELL, THIRD_PARTY_KINDS];
