@@ -32,14 +32,16 @@ const createdWith =
 
 type Operation = NonNullable<EtcdPolicy['spec']['patches']>[number]['operations'][number];
 
+type PatchOptions = { readonly spec?: Partial<EtcdClusterSpec>; readonly deadlineMs?: number };
+
 /** Breaks the Pods of a new cluster with a policy patch. Once the patch is removed, the cluster must become ready. */
 const withPatch =
-  (operation: Operation, expected: RegExp, spec: Partial<EtcdClusterSpec> = {}): Fault =>
+  (operation: Operation, expected: RegExp, { spec = {}, deadlineMs = 300_000 }: PatchOptions = {}): Fault =>
   async ({ ns, t, expectExplanation: explains }) => {
     await applyPolicy(ns, { existing: 'Change', patches: [{ target: 'EtcdMember', operations: [operation] }] });
     t.after(() => ns.kubectl(['delete', 'etcdpolicy', ns.namespace]));
     await ns.apply(etcdCluster('demo', spec));
-    await explains(expected, { deadlineMs: POD_SETUP_TIMEOUT_MS + TIMEOUT.deadlineMs });
+    await explains(expected, { deadlineMs });
     await applyPolicy(ns, { existing: 'Change', patches: [] });
     await ready(ns, 'demo', TIMEOUT);
   };
@@ -88,6 +90,7 @@ export const podFaults: Faults = {
     // The container runtime rejects a group without a user.
     { op: 'remove', path: '/spec/template/spec/securityContext/runAsUser' },
     /ContainerNotCreated.*FailedCreatePodSandBox/s,
+    { deadlineMs: POD_SETUP_TIMEOUT_MS + TIMEOUT.deadlineMs },
   ),
   'Another container of the Pod fails': withPatch(
     {
@@ -102,7 +105,7 @@ export const podFaults: Faults = {
     },
     /OtherContainerFails.*"tuning".*kubectl etcd policy demo/s,
     // The harder case: the correction has to replace memory-backed members, which cannot restart.
-    { storage: inMemory },
+    { spec: { storage: inMemory } },
   ),
   'etcd rejects its configuration': createdWith(
     { options: { autoCompactionMode: 'periodic', autoCompactionRetention: '9999999999999h' } },
