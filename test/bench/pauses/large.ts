@@ -3,6 +3,7 @@
  * lost. Needs the local cluster. ETCD_OPERATOR_BENCH_MB, _REPLICAS and _OPERATIONS select other cases.
  */
 import { s3 } from '../../cluster/addons.ts';
+import { ensureBucket } from '../../e2e/bucket.ts';
 import { watchReadyEndpoints } from '../../e2e/client.ts';
 import { loseNamespace } from '../../e2e/disaster.ts';
 import { getCluster } from '../../e2e/etcd-cluster.ts';
@@ -33,7 +34,7 @@ const secondsFor = async (work: () => Promise<unknown>): Promise<number> => {
  * versitygw lists an object's parts in an extended attribute, which on ext4 is too small for 8 GB. This restarts it with its
  * metadata in files, and deletes all buckets.
  */
-const allowLargeObjects = async ({ cluster }: TestNamespace): Promise<void> => {
+const allowLargeObjects = async ({ cluster, namespace }: TestNamespace): Promise<void> => {
   const args = ['--port', ':7070', '--region', s3.region, 'posix', '--sidecar=/metadata', '/data'];
   const spec = {
     containers: [{ name: 'versitygw', args, volumeMounts: [{ name: 'metadata', mountPath: '/metadata' }] }],
@@ -41,6 +42,12 @@ const allowLargeObjects = async ({ cluster }: TestNamespace): Promise<void> => {
   };
   await cluster.kubectl(['-n', 's3', 'patch', 'deployment/s3', '-p', JSON.stringify({ spec: { template: { spec } } })]);
   await cluster.kubectl(['-n', 's3', 'rollout', 'status', 'deployment/s3']);
+  // A rollout is complete while the old Pod still runs, and kube-proxy sends requests to it for a moment longer.
+  await eventually('only the new S3 server answers', async () => {
+    const pods = await cluster.kubectl(['-n', 's3', 'get', 'pods', '-o', 'name']);
+    if (pods.trim().split('\n').length > 1) notYet('the old Pod is still there');
+    await ensureBucket(cluster, namespace);
+  });
 };
 
 /** Returns the seconds from applying the manifests until the first write. */
