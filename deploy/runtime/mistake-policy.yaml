@@ -104,8 +104,9 @@ spec:
         ' runs every minute of that hour. To run once, replace the first * with a minute'
     - expression: variables.quota == 0 || variables.quota >= 1048576
       message: accepted, but spec.options.quotaBackendBytes is less than 1 MiB, at which etcd rejects writes; for 8 GiB, write 8589934592
-    - expression: variables.quota <= 70368744177664
-      message: accepted, but spec.options.quotaBackendBytes is more than 64 TiB. etcd maps its quota into memory, and does not start if that fails
+    # A process has 128 TiB of addresses, and Go puts its heap at a random one, so 64 TiB only fit on most starts.
+    - expression: variables.quota <= 17592186044416
+      message: accepted, but spec.options.quotaBackendBytes is more than 16 TiB. etcd maps its quota into memory, and does not start if that fails
     - expression: "!variables.compaction.matches('^[0-9.]+(ns|us|µs|ms)$|[0-9]{7}h|[0-9]{19}')"
       message: accepted, but spec.options.autoCompactionRetention is so short or so long that etcd may not start; use a value such as 1h
     - expression: "variables.countsRevisions || !variables.compaction.matches('^[0-9]{4,18}$')"

@@ -181,7 +181,7 @@ for (const version of memberEtcdVersions) {
           return value === undefined ? [] : [[name, value]];
         });
         // Beyond these quotas, the API server warns.
-        const options = { ...Object.fromEntries(ends), quotaBackendBytes: end === 'minimum' ? 2 ** 20 : 2 ** 46 };
+        const options = { ...Object.fromEntries(ends), quotaBackendBytes: end === 'minimum' ? 2 ** 20 : 2 ** 44 };
         // A new member waits for up to one election timeout, which one version is enough to show.
         if (version !== memberEtcdVersions[0]) delete options.electionTimeoutMilliseconds;
         const member = await bench.start(version, 'a', etcdConfigFile({ ...config, options }));

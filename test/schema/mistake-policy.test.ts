@@ -60,7 +60,7 @@ const CASES: readonly Case[] = [
   [(schedule) => backup({ schedule }), ['* 2 * * *', '* */6 * * *'], ['* * * * *', '* 9-17 * * *'], /every minute/],
   [(quotaBackendBytes) => ({ options: { quotaBackendBytes } }), [8192], [0, 2 ** 20], /less than 1 MiB/],
   [(quota) => ({ extraArgs: { 'quota-backend-bytes': quota } }), ['8'], ['8589934592'], /less than 1 MiB/],
-  [(quotaBackendBytes) => ({ options: { quotaBackendBytes } }), [2 ** 47], [2 ** 46], /more than 64 TiB/],
+  [(quotaBackendBytes) => ({ options: { quotaBackendBytes } }), [2 ** 46], [2 ** 44], /more than 16 TiB/],
   [
     (autoCompactionRetention) => ({ options: { autoCompactionRetention } }),
     ['1ns', '9999999999999h', '9'.repeat(19)],
