@@ -4,8 +4,9 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import { isReady } from '../../runtime/controllers/observe/pods.ts';
 import { watchBreaker } from '../e2e/api-usage.ts';
-import { edit, etcdCluster, getQuorum, inMemory, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
+import { edit, etcdCluster, inMemory, OLDER_VERSION, podsOf, ready, uidsOf, VERSION } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import type { TestNamespace } from '../e2e/namespace.ts';
 import { inPlace, median } from './cluster.ts';
@@ -65,9 +66,13 @@ const measureRevert = (when: 'rollout' | 'canary'): Promise<Measurement[]> =>
   inPlace(async (ns) => {
     await pause((await measureTokens(ns, () => ns.apply(etcdCluster('bench', { replicas: 5 })))) * 1_000);
     await using breaker = await watchBreaker(ns);
+    const before = uidsOf(await podsOf(ns, 'bench'));
     await edit(ns, 'bench', { options: { snapshotCount: 20_000 } });
-    const isSoaking = async () => (await getQuorum(ns, 'bench')).status?.trial?.soak ?? notYet('no member serves');
-    await (when === 'rollout' ? ready(ns, 'bench', timeout) : eventually('the canary serves', isSoaking, timeout));
+    // Reads Pods rather than the status, so that earlier commits can be measured too.
+    const canary = async () =>
+      (await podsOf(ns, 'bench')).find((pod) => !before.includes(pod.metadata.uid) && isReady(pod)) ??
+      notYet('no new Pod is ready');
+    await (when === 'rollout' ? ready(ns, 'bench', timeout) : eventually('the canary serves', canary, timeout));
     await measureTokens(ns, () => edit(ns, 'bench', { options: null }));
     const what = `option change, 5 members, reverted after the ${when}`;
     return [
