@@ -10,6 +10,7 @@ import {
 } from '../acceptance/releases.ts';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
+import { down } from '../cluster/lifecycle.ts';
 import { allKinds, TEST_NAMESPACE_LABEL, type TestNamespace } from '../e2e/namespace.ts';
 import type { Measurement } from './function.ts';
 import { printMeasurement } from './print.ts';
@@ -17,14 +18,8 @@ import { type Comparison, compareInTurns } from './turns.ts';
 
 export type Bench = () => Promise<readonly Measurement[]>;
 
-/** Shared by all benchmarks of a run. */
-let fresh: Promise<TestNamespace> | undefined;
-
 /** Helm also removes what only the other commit installs, such as an admission policy. */
-const switchTo = async (commit: string | undefined): Promise<void> => {
-  assert.equal(onlyLocal.skip, false, 'two commits can be compared only on the local cluster');
-  fresh ??= freshCluster();
-  const ns = await fresh;
+const switchTo = async (ns: TestNamespace, commit: string | undefined): Promise<void> => {
   // The clusters of the previous turn would still use the machine.
   const previous = [allKinds.namespaces.plural, `--selector=${TEST_NAMESPACE_LABEL}`];
   await ns.cluster.kubectl(['delete', ...previous, '--timeout=10m'], { timeoutMs: 610_000 });
@@ -32,17 +27,27 @@ const switchTo = async (commit: string | undefined): Promise<void> => {
   console.log((await runningImages(ns))[0]);
 };
 
+const compare = async (bench: Bench, comparison: Comparison): Promise<readonly Measurement[]> => {
+  assert.equal(onlyLocal.skip, false, 'two commits can be compared only on the local cluster');
+  const ns = await freshCluster();
+  try {
+    return await compareInTurns(comparison, async (commit) => {
+      await switchTo(ns, commit);
+      const measurements = await bench();
+      for (const measurement of measurements) printMeasurement(measurement);
+      return measurements;
+    });
+  } finally {
+    // A kubelet that has pulled an image refuses to use it under another name without a pull, so the tests could not
+    // load theirs.
+    await down();
+  }
+};
+
 export const onCluster =
   (bench: Bench, comparison: Comparison | undefined): Bench =>
   async () => {
-    if (comparison !== undefined) {
-      return compareInTurns(comparison, async (commit) => {
-        await switchTo(commit);
-        const measurements = await bench();
-        for (const measurement of measurements) printMeasurement(measurement);
-        return measurements;
-      });
-    }
+    if (comparison !== undefined) return compare(bench, comparison);
     // If this variable is set, the user already runs a controller for the namespaces with this prefix.
     if (process.env.ETCD_OPERATOR_E2E_PREFIX === undefined) await installOperator(await connect());
     return bench();
