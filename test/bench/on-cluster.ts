@@ -7,11 +7,14 @@ import {
   publishEarlierRelease,
   publishThisCommit,
   runningImages,
+  timeout,
 } from '../acceptance/releases.ts';
 import { connect } from '../cluster/cluster.ts';
 import { installOperator } from '../cluster/install.ts';
 import { down } from '../cluster/lifecycle.ts';
+import { etcdCluster, ready } from '../e2e/etcd-cluster.ts';
 import { allKinds, TEST_NAMESPACE_LABEL, type TestNamespace } from '../e2e/namespace.ts';
+import { inPlace } from './cluster.ts';
 import type { Measurement } from './function.ts';
 import { printMeasurement } from './print.ts';
 import { type Comparison, compareInTurns } from './turns.ts';
@@ -25,6 +28,11 @@ const switchTo = async (ns: TestNamespace, commit: string | undefined): Promise<
   await ns.cluster.kubectl(['delete', ...previous, '--timeout=10m'], { timeoutMs: 610_000 });
   await installChart(ns.cluster, await (commit === undefined ? publishThisCommit() : publishEarlierRelease(commit)));
   console.log((await runningImages(ns))[0]);
+  // The charts of earlier commits do not wait until the API server admits the new kinds.
+  await inPlace(async (place) => {
+    await place.apply(etcdCluster('warm-up'));
+    await ready(place, 'warm-up', timeout);
+  });
 };
 
 const compare = async (bench: Bench, comparison: Comparison): Promise<readonly Measurement[]> => {
