@@ -46,19 +46,21 @@ export type TestNamespace = {
 export type Connection = { readonly cluster: Cluster; readonly kube: Kube };
 let connection: Promise<Connection> | undefined;
 
-/** Returns the same connection for all tests of a file. */
-export const connected = (): Promise<Connection> => {
-  connection ??= reconnect();
-  return connection;
-};
-
-/** For a test that has replaced the cluster. */
-export const reconnect = async (): Promise<Connection> => {
+const openConnection = async (): Promise<Connection> => {
   const cluster = await connect({ progress: () => undefined });
   const access = await kubeconfigAccess({ file: cluster.kubeconfigPath });
   const kube = createKube({ access, userAgent: 'etcd-operator-e2e' });
   return { cluster, kube };
 };
+
+/** For a test that has replaced the cluster. `connected` returns the new connection from then on. */
+export const reconnect = (): Promise<Connection> => {
+  connection = openConnection();
+  return connection;
+};
+
+/** Returns the same connection for all tests of a file. */
+export const connected = (): Promise<Connection> => connection ?? reconnect();
 
 /** Labels test namespaces, so that they can be told apart from a user's after an aborted run. */
 export const TEST_NAMESPACE_LABEL = 'etcd-operator-e2e';
