@@ -7,6 +7,7 @@ import { type Progress, secondsSince, toStderr } from '../../scripts/lib/progres
 import { type BuiltImage, buildFunctionPackage, buildRuntime } from '../../scripts/release/build.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { functionName, runtimeName, systemNamespace } from '../../scripts/release/names.ts';
+import { waitForAdmission } from './admission.ts';
 import { type Cluster, CommandFailed } from './cluster.ts';
 import { type Registry, registryNamespace, startDemoRegistry } from './demo-registry.ts';
 import { registryForPods } from './layout.ts';
@@ -69,6 +70,7 @@ async function install(cluster: Cluster, progress: Progress, timeoutMs: number):
     '-f',
     join(root, 'deploy/policy/baseline.yaml'),
   ]);
+  await waitForAdmission(cluster);
   progress(`definitions, function and controller are ready after ${secondsSince(waiting)}`);
   return wanted;
 }

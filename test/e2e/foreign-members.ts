@@ -6,8 +6,9 @@
 import { API_VERSION, GROUP, LABELS, PORTS, ROLE_VOTER } from '../../api/names.ts';
 import { OPERATOR_ACCOUNTS } from '../../functions/policy/admission.ts';
 import type { KubeObject } from '../../runtime/ports/kube.ts';
+import { retryDuringStartup } from '../cluster/admission.ts';
 import { VERSION } from './etcd-cluster.ts';
-import { allKinds, restrictedContainer, restrictedPod, retryDuringStartup, type TestNamespace } from './namespace.ts';
+import { allKinds, restrictedContainer, restrictedPod, type TestNamespace } from './namespace.ts';
 
 const FINALIZER = `${GROUP}/member-cleanup`;
 const TOKENS = ['bq7zk', 'n4dwp', 'x7k2p'];

@@ -2,7 +2,6 @@
 
 import { randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { kubeconfigAccess } from '../../runtime/adapters/kube/kube-access.ts';
 import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
@@ -14,8 +13,8 @@ import {
   resources,
   type Stored,
 } from '../../runtime/ports/kube.ts';
+import { retryDuringStartup } from '../cluster/admission.ts';
 import { type Cluster, CommandFailed, connect } from '../cluster/cluster.ts';
-import { startTimeout } from '../timeout.ts';
 import { eventually, notYet } from './eventually.ts';
 import { runtimeLog } from './runtime.ts';
 
@@ -96,29 +95,6 @@ export const useNamespace = ({ cluster, kube }: Connection, namespace: string): 
       (await kube.list(resource, { namespace, ...omitUndefined({ labelSelector }) })).items,
     get: (resource, name) => kube.get({ resource, namespace, name }),
   };
-};
-
-/**
- * For a few seconds after it starts, the API server rejects all EtcdClusters because it has not discovered the
- * EtcdPolicy kind yet. After an installation, the same goes for objects that an EtcdCluster owns.
- */
-const API_SERVER_STARTUP_MS = 60_000;
-
-/** Retries while the API server is starting, since an earlier test may have restarted it. */
-export const retryDuringStartup = async (apply: () => Promise<unknown>): Promise<void> => {
-  const hasExpired = startTimeout(API_SERVER_STARTUP_MS);
-  for (;;) {
-    try {
-      await apply();
-      return;
-    } catch (error) {
-      const isStarting =
-        error instanceof Error &&
-        /failed to find resource referenced by paramKind|cannot find RESTMapping/.test(error.message);
-      if (!isStarting || hasExpired()) throw error;
-      await pause(500);
-    }
-  }
 };
 
 /**

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { functionName } from '../../../scripts/release/names.ts';
+import { waitForAdmission } from '../../cluster/admission.ts';
 import { assertNoOutage, writer } from '../client.ts';
 import { conditionOf, etcdCluster, getCluster, getQuorum, podOf, ready, readyEndpointPods } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
@@ -99,6 +100,8 @@ const withoutApiServer = async (ns: TestNamespace, t: TestContext): Promise<void
   assert.deepEqual(await assertSingleCluster(ns, 'demo', 5, { deadlineMs: 240_000 }), before);
   await assertNoOutage(writes, t);
   assert.notEqual(conditionOf(await getCluster(ns, 'demo'), 'Available')?.status, 'False');
+  // The next test must be able to create a cluster.
+  await waitForAdmission(cluster);
 };
 
 test(
