@@ -11,7 +11,14 @@ import { findDaemon, identify, isRunning, parseStat, startDaemon, stopDaemon } f
 test('parseStat reads a process whose name has spaces and parentheses', () => {
   const fields = Array.from({ length: 48 }, (_, index) => String(index + 4));
   const stat = parseStat(`42 (a) R (b) S ${fields.join(' ')}`);
-  assert.deepEqual(stat, { state: 'S', parent: 4, started: '22' });
+  assert.deepEqual(stat, { parent: 4, started: '22', hasExited: false });
+});
+
+test('a process has exited only once its last thread has', () => {
+  const zombieWith = (threads: number) =>
+    parseStat(`42 (etcd) Z 1 42 42 0 -1 4228108 900 0 0 0 3 1 0 0 20 0 ${threads} 0 5000 0 0`);
+  assert.equal(zombieWith(9)?.hasExited, false);
+  assert.equal(zombieWith(1)?.hasExited, true);
 });
 
 test('isRunning returns false if the ID now belongs to another process or another boot', async () => {

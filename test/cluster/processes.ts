@@ -8,8 +8,11 @@ import { setTimeout as pause } from 'node:timers/promises';
  */
 export type ProcessIdentity = { readonly pid: number; readonly started: string; readonly boot: string };
 
-/** Reads the fields of /proc/<pid>/stat that we need. Undefined if there is no such process. */
-async function readStat(pid: number): Promise<{ parent: number; started: string; state: string } | undefined> {
+/** The fields of /proc/<pid>/stat that we need. */
+type Stat = { readonly parent: number; readonly started: string; readonly hasExited: boolean };
+
+/** Undefined if there is no such process. */
+async function readStat(pid: number): Promise<Stat | undefined> {
   try {
     const text = await readFile(`/proc/${pid}/stat`, 'latin1');
     return parseStat(text);
@@ -19,12 +22,14 @@ async function readStat(pid: number): Promise<{ parent: number; started: string;
 }
 
 /** The name in the second field may contain spaces and parentheses, so fields are counted from the last parenthesis. */
-export function parseStat(text: string): { parent: number; started: string; state: string } | undefined {
+export function parseStat(text: string): Stat | undefined {
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   const [state, parent] = fields;
   const started = fields[19];
   if (state === undefined || parent === undefined || started === undefined) return undefined;
-  return { state, parent: Number(parent), started };
+  // The state is that of the main thread. The others keep the files and ports of the process open until they exit too.
+  const threads = Number(fields[17]);
+  return { parent: Number(parent), started, hasExited: state === 'Z' && threads <= 1 };
 }
 
 async function bootId(): Promise<string> {
@@ -41,7 +46,7 @@ export async function identify(pid: number): Promise<ProcessIdentity> {
 export async function isRunning(identity: ProcessIdentity): Promise<boolean> {
   const stat = await readStat(identity.pid);
   return (
-    stat !== undefined && stat.state !== 'Z' && stat.started === identity.started && identity.boot === (await bootId())
+    stat !== undefined && !stat.hasExited && stat.started === identity.started && identity.boot === (await bootId())
   );
 }
 
@@ -167,7 +172,7 @@ export async function findInPidNamespace(member: number, name: string): Promise<
   for (const pid of await allPids()) {
     if ((await pidNamespace(pid)) !== namespace || (await programName(pid)) !== name) continue;
     const stat = await readStat(pid);
-    if (stat !== undefined && stat.state !== 'Z') found.push({ pid, started: stat.started, boot: await bootId() });
+    if (stat !== undefined && !stat.hasExited) found.push({ pid, started: stat.started, boot: await bootId() });
   }
   return found;
 }
