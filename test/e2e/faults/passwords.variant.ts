@@ -11,7 +11,17 @@ import type { Reason } from '../../../api/reasons.ts';
 import { createEtcdClients } from '../../../runtime/adapters/etcd/clients.ts';
 import { EtcdError, type EtcdMemberClient } from '../../../runtime/ports/etcd.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import { condition, edit, etcdCluster, getCluster, getQuorum, podsOf, ready, uidsOf } from '../etcd-cluster.ts';
+import {
+  condition,
+  edit,
+  etcdCluster,
+  getCluster,
+  getQuorum,
+  podsOf,
+  ready,
+  readyEndpointPods,
+  uidsOf,
+} from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { connected, inNamespace, type TestNamespace } from '../namespace.ts';
 import { clientIdentity, createCa, serverIdentity, tlsSecret } from '../own-secrets.ts';
@@ -201,15 +211,16 @@ test(
     await waitForStalled(ns, 'demo', 'SecretIncomplete');
     const [lost] = await podsOf(ns, 'demo');
     await ns.kubectl(['delete', 'pod', lost?.metadata.name ?? '', '--wait=false']);
+    // A Stalled cluster is never Ready, so the endpoints show the repair.
     await eventually(
-      'the Pod is recreated',
+      'the lost member is replaced',
       async () => {
-        const pods = await podsOf(ns, 'demo');
-        if (pods.some(({ metadata }) => metadata.uid === lost?.metadata.uid)) notYet('the old Pod still exists');
-        await ready(ns, 'demo', { deadlineMs: 1_000 });
+        const serving = await readyEndpointPods(ns, 'demo');
+        if (serving.length !== 3 || serving.includes(lost?.metadata.name ?? '')) notYet(`endpoints: ${serving}`);
       },
       { deadlineMs: LONG_MS },
     );
+    await waitForStalled(ns, 'demo', 'SecretIncomplete');
     await waitForPassword(ns, password, undefined);
 
     // The controller no longer has a valid password. It reports this and continues once the user provides the right
