@@ -78,8 +78,11 @@ const machineFaults = [
   'test/e2e/faults/{control-plane,function-loss,restore-kills}.variant.ts',
 ];
 
-/** These tests inject faults that do not affect each other, so they run concurrently. */
-const isolatedFaults = ['test/e2e/faults/drain.test.ts', 'test/e2e/faults/{cert-manager,snapshot-kills}.variant.ts'];
+/**
+ * These tests inject faults that do not affect each other, so they run concurrently. Uninstalling cert-manager is not
+ * one of them: it can stall Crossplane for every EtcdCluster.
+ */
+const isolatedFaults = ['test/e2e/faults/drain.test.ts', 'test/e2e/faults/snapshot-kills.variant.ts'];
 
 /** This test taints all nodes and reconfigures the operator, so no other test may use the cluster meanwhile. */
 const restrictedTests = 'test/e2e/restricted/*.test.ts';
@@ -187,7 +190,7 @@ export const parts: readonly Part[] = [
         concurrency: 1,
         keepsClusterIntact: true,
       },
-      { files: [{ include: isolatedFaults }], concurrency: 3, keepsClusterIntact: true },
+      { files: [{ include: isolatedFaults }], concurrency: 2, keepsClusterIntact: true },
     ],
   },
   // These keep the CPUs busy during the last contract tests, which mostly wait.
