@@ -12,7 +12,7 @@ import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { type EtcdConfig, etcdConfigFile, listenURL, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
 import { classifyExit, type ExitCause } from '../../runtime/core/pods/exit-causes.ts';
 import { etcdVersionCases } from '../e2e/variants.ts';
-import { type EtcdExit, EtcdWorkbench } from './etcd-process.ts';
+import { type EtcdExit, EtcdWorkbench, withLateLines } from './etcd-process.ts';
 import { buildConfig, freeAddress } from './etcd-real.ts';
 
 const TIMEOUT_MS = 20_000;
@@ -109,8 +109,11 @@ for (const version of etcdVersionCases) {
         const member = await bench.start(version, 'a', etcdConfigFile(lockedConfig(config)));
         const ended = await Promise.race([member.exited, delay(TIMEOUT_MS, undefined, { ref: false })]);
         assert.ok(ended !== undefined, `etcd is still running:\n${member.output().slice(-2_000)}`);
-        const { reason } = classify(ended);
-        assert.equal(reason, cause, ended.terminationMessage);
+        assert.equal(classify(ended).reason, cause, ended.terminationMessage);
+        // After SIGBUS, Go prints the stacks of all goroutines, and their number varies.
+        if (cause === 'SigBus') return;
+        const terminationMessage = withLateLines(ended.terminationMessage, 2);
+        assert.equal(classify({ ...ended, terminationMessage }).reason, cause, terminationMessage);
       });
     }
 

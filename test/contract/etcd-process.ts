@@ -25,7 +25,11 @@ export const etcdBinary = async (version: string): Promise<string> => {
 export type EtcdExit = {
   readonly exitCode: number | null;
   readonly signal: NodeJS.Signals | null;
-  /** The text that the Pod's status would show: the last 80 lines of the output, and at most 2048 bytes. */
+  /**
+   * The text that the Pod's status would show: the last 80 lines of the output, and at most 2048 bytes. It ends with
+   * the fatal error, if there is one. What other goroutines log between that and the exit depends on the scheduler, so
+   * tests add such lines with {@link withLateLines}.
+   */
   readonly terminationMessage: string;
 };
 
@@ -50,6 +54,15 @@ const terminationMessageOf = (output: string): string => {
   const bytes = Buffer.from(lines.join('\n'));
   return bytes.subarray(Math.max(0, bytes.length - TERMINATION_BYTES)).toString('utf8');
 };
+
+const untilFatalError = (output: string): string => output.replace(/^(\{"level":"fatal".*\n)[\s\S]*/m, '$1');
+
+const LATE_LINE =
+  '{"level":"info","ts":"2027-01-04T22:14:22.149086Z","caller":"fileutil/purge.go:50","msg":"started to purge file","dir":"/var/lib/etcd/blue-0-a/member/snap","suffix":"snap.db","max":5,"interval":"30s"}\n';
+
+/** The termination message if more lines had been logged. Each pushes 200 bytes out of its beginning. */
+export const withLateLines = (message: string, count: number): string =>
+  terminationMessageOf(message + LATE_LINE.repeat(count));
 
 /** A temporary directory and the etcd processes of one test. Disposing of it removes both. */
 export class EtcdWorkbench implements AsyncDisposable {
@@ -91,7 +104,7 @@ export class EtcdWorkbench implements AsyncDisposable {
       return {
         exitCode: exitCode as number | null,
         signal: signal as NodeJS.Signals | null,
-        terminationMessage: terminationMessageOf(text),
+        terminationMessage: terminationMessageOf(untilFatalError(text)),
       };
     });
 

@@ -6,7 +6,7 @@ import { createEtcdClients } from '../../runtime/adapters/etcd/clients.ts';
 import { etcdConfigFile, lockedConfig } from '../../runtime/core/pods/etcd-config.ts';
 import { classifyExit } from '../../runtime/core/pods/exit-causes.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
-import { EtcdWorkbench } from './etcd-process.ts';
+import { EtcdWorkbench, withLateLines } from './etcd-process.ts';
 import { buildConfig, freeAddress } from './etcd-real.ts';
 import { eventually } from './eventually.ts';
 
@@ -86,9 +86,9 @@ describe('etcd minor versions', { concurrency: true }, () => {
       await first.stop();
       const { exitCode, terminationMessage } = await (await member.restart(older)).exited;
       assert.ok(exitCode !== null);
-      // A Pod has a termination message only if its container failed.
-      const message = exitCode === 0 ? undefined : terminationMessage;
-      assert.equal(classifyExit({ exitCode, message, joining: false }).reason, 'VersionTooOld', terminationMessage);
+      for (const message of [terminationMessage, withLateLines(terminationMessage, 3)]) {
+        assert.equal(classifyExit({ exitCode, message, joining: false }).reason, 'VersionTooOld', message);
+      }
     });
   }
 });

@@ -10,6 +10,8 @@ const fatal = (error: string): string =>
   `${closed}{"level":"fatal","ts":"2026-11-30T11:39:26.9Z","caller":"etcdmain/etcd.go:183","msg":"discovery failed","error":${JSON.stringify(error)},${stack}\n`;
 const flags = (error: string): string =>
   `{"level":"info","ts":"2026-11-30T11:39:26.9Z","caller":"etcdmain/etcd.go:64","msg":"Running: ","args":["etcd","--config-file","/etc/etcd/etcd.yaml"]}\n{"level":"warn","ts":"2026-11-30T11:39:26.9Z","caller":"etcdmain/etcd.go:66","msg":"failed to verify flags","error":${JSON.stringify(error)}}\n`;
+const recoverSnapshot =
+  'goroutine 1 [running]:\ngo.etcd.io/etcd/server/v3/etcdserver.recoverSnapshot({{0x1208da8, 0x1}, ...}, ...)\n\tbootstrap.go:442 +0x725\n';
 
 /** Errors from etcd 3.5.35 and 3.6.16 as Kubernetes reports them. `test/contract` reproduces them with real etcd. */
 const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, says: RegExp])[] = [
@@ -278,6 +280,34 @@ const cases: readonly (readonly [name: string, exit: Exit, cause: ExitCause, say
     },
     'VersionTooOld',
     /server version is lower than determined cluster version/,
+  ],
+  [
+    'the same error, cut off by lines that other goroutines logged after it',
+    {
+      exitCode: 1,
+      message:
+        'api/membership.mustDetectDowngrade\\n\\tgo.etcd.io/etcd/server/v3@v3.5.35/etcdserver/api/membership/downgrade.go:69"}\n{"level":"info","msg":"started to purge file"}\n',
+    },
+    'VersionTooOld',
+    /older than the data or the cluster; set spec\.version/,
+  ],
+  [
+    'a missing database, with only the stack trace left',
+    { exitCode: 2, message: recoverSnapshot },
+    'BackendMissing',
+    /database file is missing/,
+  ],
+  [
+    'another panic in the same function',
+    { exitCode: 2, message: `panic: runtime error: invalid memory address\n\n${recoverSnapshot}` },
+    'PanicUnknown',
+    /invalid memory address/,
+  ],
+  [
+    'lost writes, with only the stack trace left',
+    { exitCode: 2, message: 'go.etcd.io/raft/v3.(*raftLog).commitTo(0x29b76e37bcc0, 0xe)\n\tlog.go:326 +0xef\n' },
+    'RaftLogLost',
+    /lacks writes/,
   ],
   [
     'a name that does not resolve',

@@ -208,6 +208,17 @@ const PATTERNS: readonly (readonly [RegExp, ExitCause])[] = [
   [/SIGBUS|unexpected fault address/, 'SigBus'],
 ];
 
+/**
+ * A deep stack trace, and what other goroutines log before etcd exits, can push the error out of the termination
+ * message. The function that raised it then identifies the cause.
+ */
+const STACK_FRAMES: readonly (readonly [RegExp, ExitCause])[] = [
+  [/[mM]ustDetectDowngrade|\(\*RaftCluster\)\.SetVersion/, 'VersionTooOld'],
+  [/etcdserver\.recoverSnapshot/, 'BackendMissing'],
+  [/\(\*raftLog\)\.commitTo/, 'RaftLogLost'],
+];
+const START_OF_ERROR = /^panic: |"level":"(?:fatal|panic)"/m;
+
 export const classifyExit = (exit: Exit): ClassifiedExit => {
   const text = asJsonLines(exit.message ?? '');
   const detail = lastError(text);
@@ -242,7 +253,8 @@ const findCause = (exit: Exit, text: string, detail: string | undefined): ExitCa
   const patterns = PATTERNS.filter(([, cause]) => cause !== 'DnsNotResolving' || exit.exitCode < SIGNAL_EXIT_BASE);
   const found =
     patterns.find(([pattern]) => detail !== undefined && pattern.test(detail)) ??
-    patterns.find(([pattern]) => pattern.test(withoutInfoLines(text)));
+    patterns.find(([pattern]) => pattern.test(withoutInfoLines(text))) ??
+    (START_OF_ERROR.test(text) ? undefined : STACK_FRAMES.find(([pattern]) => pattern.test(text)));
   if (found !== undefined) {
     const [, cause] = found;
     return cause === 'WipedOrWalGone' && exit.joining === true ? 'PeersNotReached' : cause;
