@@ -6,7 +6,7 @@ import { diskInNode, isNodeName, nodeDisk } from '../../../cluster/layout.ts';
 import { inNode, requireInit } from '../../../cluster/node.ts';
 import { etcdCluster, podOf } from '../../../e2e/etcd-cluster.ts';
 import { eventually } from '../../../e2e/eventually.ts';
-import { MIB } from '../../../e2e/free-space.ts';
+import { databaseSizes, MIB } from '../../../e2e/free-space.ts';
 import { callGateway } from '../../../e2e/identity.ts';
 import type { TestNamespace } from '../../../e2e/namespace.ts';
 import { killAfter, volumeOf } from '../../../e2e/volume.ts';
@@ -48,12 +48,15 @@ export const spaceFaults: Faults = {
     await eventually('the label', async () =>
       assert.equal((await podOf(ns, 'demo-0')).metadata?.labels?.sampled, 'true'),
     );
-    await write(ns, QUOTA_MIB * 0.4, () => 'same');
+    // The warning starts at half the quota. At 80%, which the file can reach well before the data, SpaceLow replaces it.
+    await write(ns, QUOTA_MIB * 0.3, () => 'same');
     await explains(/HistoryGrowing.*options\.autoCompactionRetention/s);
   },
   'The database is near its quota': async ({ ns, expectExplanation: explains }) => {
     await createCluster(ns, small);
-    await write(ns, QUOTA_MIB * 0.8);
+    // The quota applies to the file, whose share of free pages depends on how etcd happens to batch the writes.
+    const largestFile = async () => Math.max(...(await databaseSizes(ns)).values());
+    for (let n = 0; (await largestFile()) < QUOTA_MIB * MIB * 0.8; n += 1) await write(ns, 1, () => `big/${n}`);
     await explains(/SpaceLow.*kubectl etcd space demo/s);
   },
   'The database is at its quota': async ({ ns, expectExplanation: explains }) => {
