@@ -38,7 +38,7 @@ export const CONDITIONS = {
       'The external Service has an address and routes to the members, and the server certificate has its names. Only with spec.externalService. The cluster is Stalled if the Service is refused, or still lacks an address or a name after spec.progressDeadlineSeconds.',
     PolicyCompliant: 'The cluster is within the limits of every EtcdPolicy that selects it.',
     Exposed:
-      'The spec requests TLS or authentication, but they can be bypassed or are not enforced yet. The message explains how to fix that.',
+      'Somebody who was not let in can reach the data, and the message explains how to fix that. False only once the operator has verified that members authenticate clients and peers, and Unknown if it cannot tell.',
   },
   EtcdQuorum: {
     Ready: READY,

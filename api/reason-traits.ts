@@ -168,6 +168,7 @@ const TRAITS = {
 
   // Gaps in TLS and authentication
   NothingExposed: ['informational'],
+  ClientsNotAuthenticated: ['informational'],
   PasswordEndsWithNewline: [],
   PasswordsInPlaintext: [],
   PeersUnprotected: [],

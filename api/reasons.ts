@@ -174,7 +174,10 @@ export const REASONS = {
     'The certificate is not valid for this purpose. Reissue it with the extended key usages in the message.',
 
   // Gaps in TLS and authentication
-  NothingExposed: 'The operator found no way to bypass the configured TLS and authentication. No action is needed.',
+  NothingExposed:
+    'The operator has verified that every member authenticates its clients and its peers. No action is needed.',
+  ClientsNotAuthenticated:
+    'Clients need neither a certificate nor a password, so whoever can reach the members can read and change all data. Set spec.tls.managed or spec.auth to authenticate them.',
   PasswordEndsWithNewline:
     'The root password in the Secret ends with a newline, which is part of the password, so clients that strip it cannot log in. Remove the newline from the Secret, and the operator changes the password.',
   PasswordsInPlaintext:

@@ -5,12 +5,14 @@ import type {
   EtcdCertificateSetCertificateSpec,
 } from '../../api/generated/etcdcertificateset.gen.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord } from '../composing/cluster.ts';
 import { QUORUM_KEY } from '../composing/cluster-state.ts';
 import { observedCluster } from '../composing/observed-cluster.fixture.ts';
 import type { RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
+import { composeMembers } from '../members/compose.ts';
 import { CERT_MANAGER_REQUIRED } from './cert-manager.ts';
 import { validateCertificate } from './certificate-limits.ts';
 import { memberCommonName } from './certificate-names.ts';
@@ -397,8 +399,14 @@ describe('common names', () => {
 });
 
 describe('the Exposed condition', () => {
-  const exposedCondition = (spec: Partial<EtcdClusterSpec>, status?: object): string => {
-    const resources = status === undefined ? {} : { [QUORUM_KEY]: { resource: { status } } };
+  /** @param seen the spec that the EtcdQuorum was composed from */
+  const exposedCondition = (spec: Partial<EtcdClusterSpec>, status?: object, seen = spec): string => {
+    const composed = composeMembers({
+      input: { apiVersion: INPUT_API_VERSION, kind: 'Members' },
+      observed: { composite: observedCluster(seen) },
+    }).desired?.resources?.[QUORUM_KEY]?.resource as EtcdQuorum;
+    const quorum = { metadata: { generation: 2 }, spec: composed.spec, status: { observedGeneration: 2, ...status } };
+    const resources = status === undefined ? {} : { [QUORUM_KEY]: { resource: quorum } };
     const response = composeTls({
       input: { apiVersion: INPUT_API_VERSION, kind: 'Tls' },
       observed: { composite: observedCluster(spec), resources },
@@ -409,8 +417,28 @@ describe('the Exposed condition', () => {
   const auth = { enabled: true, rootCredentialsSecretRef: { name: 'root' } };
   const shared = { name: 'all', kind: 'ClusterIssuer' } as const;
 
-  test('is not set without TLS, because the spec requests no protection', () => {
-    assert.equal(exposedCondition({}), 'none');
+  const enforced = { conditions: [{ type: 'SecurityEnforced', status: 'True', reason: 'Settled' }] };
+
+  test('is never False while clients are not authenticated, even if the members enforce all of the spec', () => {
+    for (const tls of [
+      undefined,
+      { client: { serverSecretRef: { name: 'server' } } },
+      { managed: true, plaintextClients: true },
+    ])
+      assert.match(exposedCondition(tls === undefined ? {} : { tls }, enforced), /^Unknown ClientsNotAuthenticated/);
+  });
+
+  test('is not False for what the controller has checked against another spec, or could not check', () => {
+    const tls = { managed: true };
+    assert.equal(exposedCondition({ tls }, enforced), 'False NothingExposed');
+    assert.match(exposedCondition({ tls }), /^Unknown NotReported/);
+    assert.match(
+      exposedCondition({ tls }, enforced, { tls: { ...tls, plaintextClients: true } }),
+      /^Unknown NotReported/,
+    );
+    assert.match(exposedCondition({ tls }, { ...enforced, observedGeneration: 1 }), /^Unknown NotReported/);
+    const adopted = { type: 'SecurityEnforced', status: 'Unknown', reason: 'AdoptedInPlace' };
+    assert.match(exposedCondition({ tls }, { conditions: [adopted] }), /^Unknown NotReported/);
   });
 
   test('is True while passwords are sent in plaintext', () => {
@@ -428,7 +456,6 @@ describe('the Exposed condition', () => {
     const plaintext = { auth: { ...auth, allowPlaintext: true } };
     assert.match(exposedCondition(plaintext), /spec\.tls\.client ends that, but locks out every client/);
     assert.doesNotMatch(exposedCondition(plaintext), /spec\.tls\.managed/);
-    assert.equal(exposedCondition({ tls: OWN }), 'False NothingExposed');
   });
 
   test('is False only after the controller has verified that members enforce TLS and authentication', () => {
@@ -443,11 +470,11 @@ describe('the Exposed condition', () => {
       exposedCondition({ tls, auth }, reported('False', 'AuthNotEnforced', true)),
       'True AuthNotEnforced why',
     );
-    assert.equal(exposedCondition({ tls }, reported('False', 'TLSNotEnforced', false)), 'True TLSNotEnforced why');
+    assert.match(exposedCondition({ tls }, reported('False', 'TLSNotEnforced', false)), /^True TLSNotEnforced .*why$/);
     // The controller has not observed the spec yet.
     assert.match(exposedCondition({ tls, auth }), /^Unknown NotReported/);
     assert.match(exposedCondition({ tls, auth }, reported('True', 'Settled', false)), /^Unknown NotReported/);
-    assert.match(exposedCondition({ tls }, { clusterID: 'c1' }), /^Unknown NotReported/);
+    assert.match(exposedCondition({ tls: { managed: true } }, { clusterID: 'c1' }), /^Unknown NotReported/);
   });
 
   test('does not claim that a login is optional while no member could show it', () => {
@@ -469,18 +496,18 @@ describe('the Exposed condition', () => {
       /^True IssuerShared .*ClusterIssuer all, .*operatorClientIssuerRef$/,
     );
     // Without mutual TLS, members do not request a client certificate.
-    assert.equal(
+    assert.doesNotMatch(
       exposedCondition({ tls: { client: { certManager: { serverIssuerRef: shared } } } }),
-      'False NothingExposed',
+      /ClusterIssuer/,
     );
   });
 
   test('is True if the peer certificates come from a ClusterIssuer and this version of etcd does not check names', () => {
     const tls = { peer: { certManager: { issuerRef: shared } } };
-    assert.equal(exposedCondition({ tls, version: '3.5.15' }), 'False NothingExposed');
+    assert.doesNotMatch(exposedCondition({ tls, version: '3.5.15' }), /ClusterIssuer/);
     assert.match(
       exposedCondition({ tls, version: '3.5.13' }),
-      /^True IssuerShared etcd 3\.5\.13 accepts members of other clusters/,
+      /^True IssuerShared .*etcd 3\.5\.13 accepts members of other clusters/,
     );
   });
 

@@ -45,7 +45,7 @@ export const composeTls: Compose = handleRenderErrors((request) => {
       [CONNECTION_KEY]: connection(request, cluster),
     },
     ...(set === undefined ? {} : { requirements: { resources: { [CERT_MANAGER_REQUIRED]: certManagerRequirement } } }),
-    ...(conditions.length === 0 ? {} : { conditions }),
+    conditions,
     ttlSeconds: ttlSeconds(request, cluster),
   });
 });

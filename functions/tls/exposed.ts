@@ -1,16 +1,19 @@
-/** The Exposed condition, which reports ways to bypass the TLS and authentication that the spec configures. */
+/** The Exposed condition, which reports ways to reach a cluster's data without having been let in. */
 import { supportsAllowedHostnames } from '../../api/allowed-names.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { equalJson } from '../../api/util/equal-json.ts';
 import type { Cluster } from '../composing/cluster.ts';
-import { hasFinishedBootstrap, observedQuorum } from '../composing/cluster-state.ts';
-import { findCondition } from '../composing/conditions.ts';
+import { hasObservedGeneration, observedQuorum } from '../composing/cluster-state.ts';
+import { findCondition, isConditionTrue } from '../composing/conditions.ts';
+import { withMemberTls } from '../composing/plaintext-clients.ts';
 import type { Condition, RunFunctionRequest } from '../composing/protocol.ts';
 import { type IssuerType, isExternalIssuer, isSharedIssuer } from '../composing/shared-issuer.ts';
+import { resolveTls } from '../composing/transport-security.ts';
 
 type Gap = {
   readonly reason: Reason;
   readonly message: string;
-  /** Whether the gap depends on an external issuer being shared, which the operator cannot see. */
+  /** Whether the gap depends on something that the operator cannot see, such as the scope of an external issuer. */
   readonly unconfirmed?: boolean;
 };
 
@@ -19,13 +22,27 @@ const issuerName = (issuer: IssuerType & { readonly name: string }): string =>
     ? `${issuer.kind ?? 'Issuer'} ${issuer.name} (an external issuer, which other namespaces may be able to use)`
     : `ClusterIssuer ${issuer.name}`;
 
-/** The gaps, most severe first. They are only reported, because such specs have always been accepted. */
-const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
+const authenticatesClients = (cluster: Cluster): boolean =>
+  cluster.spec.auth?.enabled === true || resolveTls(cluster)?.client?.mutual === true;
+
+/** The gaps that the spec leaves, most severe first. */
+const findGaps = (cluster: Cluster): readonly Gap[] => {
+  const { spec, version } = cluster;
   const { client, peer } = spec.tls ?? {};
   const { takeover } = spec;
   const clients = client?.certManager?.operatorClientIssuerRef;
   const peers = peer?.certManager?.issuerRef;
   return [
+    ...(authenticatesClients(cluster)
+      ? []
+      : [
+          {
+            reason: 'ClientsNotAuthenticated',
+            message:
+              'Clients need neither a certificate nor a password, so only the network keeps others out, which the operator cannot verify',
+            unconfirmed: true,
+          } as const,
+        ]),
     ...(spec.auth?.enabled === true && client === undefined
       ? [
           {
@@ -71,16 +88,24 @@ const findGaps = ({ spec, version }: Cluster): readonly Gap[] => {
   ];
 };
 
-/** Undefined if the spec has never requested any protection. Crossplane would keep the last value of the condition. */
-export const exposedCondition = (request: RunFunctionRequest, cluster: Cluster): Condition | undefined => {
-  const { tls, auth } = cluster.spec;
-  if (tls?.client === undefined && tls?.peer === undefined && auth?.enabled !== true) {
-    const wasReported = findCondition(request.observed?.composite?.resource, 'Exposed') !== undefined;
-    const message = 'The spec requests neither TLS nor authentication.';
-    return wasReported
-      ? { type: 'Exposed', status: 'False', reason: 'NothingExposed' satisfies Reason, message }
-      : undefined;
-  }
+/** Whether the controller has checked the members against this spec's TLS and authentication, and found no gap. */
+const isVerified = (request: RunFunctionRequest, cluster: Cluster): boolean => {
+  const quorum = observedQuorum(request);
+  const isAuthPending =
+    cluster.spec.auth?.enabled === true && cluster.replicas > 0 && quorum?.status?.authEnabled !== true;
+  // An edit of any other field does not undo an earlier check.
+  const isCurrent =
+    hasObservedGeneration(quorum) ||
+    findCondition(request.observed?.composite?.resource, 'Exposed')?.status === 'False';
+  return (
+    isConditionTrue(quorum, 'SecurityEnforced') &&
+    equalJson(quorum?.spec.tls, resolveTls(cluster)) &&
+    isCurrent &&
+    !isAuthPending
+  );
+};
+
+export const exposedCondition = (request: RunFunctionRequest, cluster: Cluster): Condition => {
   const quorum = observedQuorum(request);
   const enforced = findCondition(quorum, 'SecurityEnforced');
   // A cluster that is starting, perhaps on data that requires a login, has not shown anything yet.
@@ -88,22 +113,22 @@ export const exposedCondition = (request: RunFunctionRequest, cluster: Cluster):
     enforced?.reason === ('AuthNotEnforced' satisfies Reason) &&
     quorum?.status?.authEnabled !== true &&
     findCondition(quorum, 'Available')?.status === 'False';
-  const gaps = [...findGaps(cluster), ...(enforced?.status === 'False' && !isUnobserved ? [enforced] : [])];
+  const gaps = [
+    ...findGaps(withMemberTls(cluster)),
+    ...(enforced?.status === 'False' && !isUnobserved ? [enforced] : []),
+  ];
   const confirmed = gaps.find((gap) => !('unconfirmed' in gap && gap.unconfirmed));
   const worst = confirmed ?? gaps[0];
   if (worst !== undefined) {
     const message = gaps.map((gap) => gap.message).join('. ');
     return { type: 'Exposed', status: confirmed === undefined ? 'Unknown' : 'True', reason: worst.reason, message };
   }
-  // The controller's status may be older than the spec. A cluster that has never run has no member without TLS.
-  const isAuthPending =
-    cluster.spec.auth?.enabled === true && cluster.replicas > 0 && quorum?.status?.authEnabled !== true;
-  return isAuthPending || (enforced === undefined && hasFinishedBootstrap(quorum, cluster))
-    ? {
+  return isVerified(request, cluster)
+    ? { type: 'Exposed', status: 'False', reason: 'NothingExposed' satisfies Reason }
+    : {
         type: 'Exposed',
         status: 'Unknown',
         reason: 'NotReported' satisfies Reason,
-        message: 'Waiting for the operator to verify that members enforce spec.tls and spec.auth.',
-      }
-    : { type: 'Exposed', status: 'False', reason: 'NothingExposed' satisfies Reason };
+        message: 'The operator has not verified that members enforce spec.tls and spec.auth.',
+      };
 };

@@ -210,7 +210,8 @@ describe('a cluster', () => {
         assert.ok(!isReady(harness));
         harness.kubelet.makeUnschedulable(undefined);
         await harness.settled();
-        assert.equal(state(harness, 'Exposed'), 'False NothingExposed');
+        const expected = tls === fullTls ? 'False NothingExposed' : 'Unknown ClientsNotAuthenticated';
+        assert.equal(state(harness, 'Exposed'), expected);
       }
     },
   );
