@@ -27,7 +27,7 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [get, list, watch]
-  # For EtcdClusters with spec.networkPolicy.
+  # The network step composes the members' policy, and reads the namespace's other policies so as not to widen them.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [get, list, watch, create, update, patch, delete]

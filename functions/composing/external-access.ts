@@ -6,6 +6,7 @@ import { LABELS, ROLE_VOTER } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Cluster } from './cluster.ts';
 import { observedQuorum } from './cluster-state.ts';
+import { awaitsDefaultPolicy } from './network-access.ts';
 import type { RunFunctionRequest } from './protocol.ts';
 import { describeSharedIssuer, isForeignAddress, isForeignName, isSharedIssuer } from './shared-issuer.ts';
 import { resolveTls } from './transport-security.ts';
@@ -33,15 +34,16 @@ export const isProtected = (request: RunFunctionRequest, cluster: Cluster): bool
 };
 
 /**
- * The EtcdQuorum's current `auth`, while the spec disables it but an open Service still depends on it. The controller
- * would disable it at once, whereas dropping mutual TLS takes a restart, by which time the Service has closed.
+ * The EtcdQuorum's current `auth`, while the spec disables it but the external Service is still open or the default
+ * NetworkPolicy does not exist yet. The controller would disable it at once, whereas dropping mutual TLS takes a
+ * restart, by which time both have closed.
  */
 export const authUntilClosed = (request: RunFunctionRequest, cluster: Cluster): EtcdQuorumAuth | undefined => {
   const auth = observedQuorum(request)?.spec?.auth;
-  const isDisabling = auth?.enabled === true && !wantsAuth(cluster);
-  return isDisabling && isOpen(observedExternalService(request)) && isProtected(request, cluster) === false
-    ? auth
-    : undefined;
+  const awaitsService =
+    !wantsAuth(cluster) && isOpen(observedExternalService(request)) && isProtected(request, cluster) === false;
+  const awaitsPolicy = cluster.spec.auth?.enabled === false && awaitsDefaultPolicy(request, cluster);
+  return auth?.enabled === true && (awaitsService || awaitsPolicy) ? auth : undefined;
 };
 
 export const UNPROTECTED = {

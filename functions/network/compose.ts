@@ -13,29 +13,30 @@ import {
 } from '../../api/names.ts';
 import { peerServiceSpec } from '../../api/peer-service.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { acceptSpec } from '../composing/accepted.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { type Cluster, formatValue, parseCluster, RenderError } from '../composing/cluster.ts';
 import { isNonEmptyString, observedQuorum, ttlSeconds } from '../composing/cluster-state.ts';
+import { needsDefaultPolicy, PEER_KEY, POLICY_KEY } from '../composing/network-access.ts';
 import type { Compose, Resource, RunFunctionRequest } from '../composing/protocol.ts';
-import { handleRenderErrors, respond } from '../composing/response.ts';
+import { type Contribution, handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion, stepInput } from '../composing/step-input.ts';
 import { composeExternalService } from './external-service.ts';
-import { networkPolicy } from './network-policy.ts';
+import { defaultNetworkPolicy, networkPolicy, POLICIES_REQUIRED, policiesRequirement } from './network-policy.ts';
 import { oldNames } from './old-names.ts';
 
-export const PEER_KEY = 'peer-service';
 export const CLIENT_KEY = 'client-service';
 export const OLD_NAMES_KEY = 'old-names';
-export const POLICY_KEY = 'network-policy';
 
 export const composeNetwork: Compose = handleRenderErrors((request) => {
   checkRenderVersion(request);
   const cluster = parseCluster(request);
-  const policySpec = cluster.spec.networkPolicy;
+  const policy = composePolicy(request, acceptSpec(request, cluster).etcdCluster);
   const external = composeExternalService(request, cluster);
   const client = observedResource(request, CLIENT_KEY);
   const names = oldNames(request, cluster, client, observedResource(request, OLD_NAMES_KEY));
+  const required = { ...external.requirements?.resources, ...policy.requirements?.resources };
   return respond(request, {
     ...external,
     resources: {
@@ -47,19 +48,25 @@ export const composeNetwork: Compose = handleRenderErrors((request) => {
         clientService(cluster, clientSelector(request, cluster), client !== undefined),
       ),
       ...(names && { [OLD_NAMES_KEY]: readyIfExists(request, OLD_NAMES_KEY, names) }),
-      ...(policySpec === undefined
-        ? {}
-        : {
-            [POLICY_KEY]: readyIfExists(
-              request,
-              POLICY_KEY,
-              networkPolicy(cluster, policySpec, runtimeNamespace(request)),
-            ),
-          }),
+      ...policy.resources,
     },
+    ...(Object.keys(required).length > 0 && { requirements: { resources: required } }),
     ttlSeconds: ttlSeconds(request, cluster),
   });
 });
+
+const composePolicy = (request: RunFunctionRequest, cluster: Cluster): Contribution => {
+  const composed = (policy: NetworkPolicy): Contribution => ({
+    resources: { [POLICY_KEY]: readyIfExists(request, POLICY_KEY, policy) },
+  });
+  const sources = cluster.spec.networkPolicy;
+  if (sources !== undefined) return composed(networkPolicy(cluster, sources, runtimeNamespace(request)));
+  if (!needsDefaultPolicy(request, cluster)) return {};
+  return {
+    ...composed(defaultNetworkPolicy(request, cluster, runtimeNamespace(request))),
+    requirements: { resources: { [POLICIES_REQUIRED]: policiesRequirement(cluster) } },
+  };
+};
 
 const observedResource = (request: RunFunctionRequest, key: string): object | undefined =>
   request.observed?.resources?.[key]?.resource;

@@ -11,7 +11,9 @@ import type { NetworkPolicy, NetworkPolicyPeer } from 'kubernetes-types/networki
 import { parseAllDocuments } from 'yaml';
 import type { EtcdClusterNetworkPolicy } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
-import { CONTAINER, LABELS, PORTS } from '../../api/names.ts';
+import { CONTAINER, clusterLabels, LABELS, PORTS } from '../../api/names.ts';
+import { OPEN_NETWORK_POLICY } from '../../api/network-access.ts';
+import { matchesSelector, type Selector } from '../../api/selectors.ts';
 import { snapshotJob } from '../../runtime/core/snapshots/snapshot-job.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import type { RunFunctionResponse } from '../composing/protocol.ts';
@@ -41,8 +43,10 @@ const rendered = (
   networkPolicy: EtcdClusterNetworkPolicy | undefined,
   input: object = {},
   extraSpec: object = {},
+  { status = {}, others = [] }: { status?: object; others?: readonly object[] } = {},
 ): RunFunctionResponse =>
   composeNetwork({
+    requiredResources: { 'network-policies': others.map((resource) => ({ resource })) },
     input: { apiVersion: INPUT_API_VERSION, kind: 'Network', ...input },
     observed: {
       composite: {
@@ -50,6 +54,7 @@ const rendered = (
           ...cluster,
           metadata: { ...cluster.metadata, namespace: NAMESPACE },
           spec: { ...cluster.spec, networkPolicy, ...extraSpec },
+          status,
         },
       },
     },
@@ -84,10 +89,10 @@ const snapshotPodLabels = (name: string): Labels =>
     installation: DEFAULT_INSTALLATION,
   }).spec?.template.metadata?.labels ?? {};
 
-const matches = (selector: { matchLabels?: Labels } | undefined, labels: Labels): boolean =>
-  Object.entries(selector?.matchLabels ?? {}).every(([key, value]) => labels[key] === value);
+const matches = (selector: Selector | undefined, labels: Labels): boolean => matchesSelector(labels, selector ?? {});
 
-const matchesPeer = ({ podSelector, namespaceSelector }: NetworkPolicyPeer, from: Caller): boolean =>
+const matchesPeer = ({ podSelector, namespaceSelector, ipBlock }: NetworkPolicyPeer, from: Caller): boolean =>
+  ipBlock === undefined &&
   (namespaceSelector === undefined
     ? from.namespace === NAMESPACE
     : matches(namespaceSelector, { 'kubernetes.io/metadata.name': from.namespace })) &&
@@ -99,7 +104,7 @@ const canReach = (from: Caller, port: number, by = policy): boolean =>
     (rule) =>
       // A rule with an empty `from` matches every source.
       ((rule.from ?? []).length === 0 || rule.from?.some((peer) => matchesPeer(peer, from)) === true) &&
-      (rule.ports ?? []).some((each) => each.port === port && each.protocol === 'TCP'),
+      (rule.ports?.some((each) => each.port === port && each.protocol === 'TCP') ?? true),
   );
 
 const memberLabels = (name: string): Labels => member(name).metadata?.labels ?? {};
@@ -173,6 +178,62 @@ test('the controller can reach the peer port only with peer TLS, to check certif
   assert.ok(!canReach(operator, PORTS.peer, withTls(undefined)));
 });
 
-test('a cluster without spec.networkPolicy gets no NetworkPolicy', () => {
-  assert.equal(policyOf(rendered(undefined)), undefined);
+const ALL_PORTS = Object.values(PORTS).toSorted();
+const portsFor = (from: Caller, by: NetworkPolicy | undefined): number[] =>
+  ALL_PORTS.filter((port) => canReach(from, port, by));
+const OUTSIDER: Caller = { labels: { app: 'web' }, namespace: 'elsewhere' };
+const OPERATOR: Caller = { labels: {}, namespace: namespace.metadata.name };
+
+test('"everyone" opens the client and metrics ports to every source, but not the peer port', () => {
+  const open = policyOf(rendered(OPEN_NETWORK_POLICY));
+  assert.deepEqual(portsFor(OUTSIDER, open), [PORTS.client, PORTS.metrics]);
+  const unconditional = open?.spec?.ingress?.filter(({ from }) => from === undefined);
+  assert.equal(unconditional?.length, 2, 'also to sources that a selector or an address range may not match');
+});
+
+test('with "everyone", the old members of a takeover reach the peer port until the last one has left', () => {
+  const during = (sources: EtcdClusterNetworkPolicy, oldMembers?: number) =>
+    policyOf(rendered(sources, {}, { takeover: { service: 'old' } }, { status: { oldMembers } }));
+  assert.ok(canReach(OUTSIDER, PORTS.peer, during(OPEN_NETWORK_POLICY)));
+  assert.ok(canReach(OUTSIDER, PORTS.peer, during(OPEN_NETWORK_POLICY, 2)));
+  assert.ok(!canReach(OUTSIDER, PORTS.peer, during(OPEN_NETWORK_POLICY, 0)));
+  assert.ok(!canReach(inSameNamespace({ app: 'web' }), PORTS.peer, during({}, 2)));
+});
+
+test('the default policy admits the namespace and the operator, and others only to the metrics', () => {
+  const byDefault = policyOf(rendered(undefined));
+  assert.deepEqual(portsFor(inSameNamespace({ app: 'web' }), byDefault), ALL_PORTS);
+  assert.deepEqual(portsFor(OPERATOR, byDefault), ALL_PORTS);
+  assert.deepEqual(portsFor(OUTSIDER, byDefault), [PORTS.metrics]);
+  assert.deepEqual(portsFor({ labels: memberLabels('guarded'), namespace: 'elsewhere' }, byDefault), [PORTS.metrics]);
+});
+
+test('the default policy selects the members, but not the Pods of cozystack/etcd-operator', () => {
+  const selector = policyOf(rendered(undefined))?.spec?.podSelector;
+  assert.ok(matches(selector, memberLabels('guarded')));
+  assert.ok(!matches(selector, clusterLabels('guarded')));
+});
+
+const besides = (spec: object, metadata: object = {}, extraSpec: object = {}): NetworkPolicy | undefined =>
+  policyOf(rendered(undefined, {}, extraSpec, { others: [{ metadata, spec }] }));
+
+test('the default policy adds no application to another policy that restricts the members', () => {
+  for (const narrowed of [
+    besides({ podSelector: {}, policyTypes: ['Ingress', 'Egress'] }),
+    besides({ podSelector: { matchLabels: { [LABELS.role]: 'voter' } } }),
+    besides({ podSelector: { matchLabels: { tier: 'db' } } }, {}, { podMetadata: { labels: { tier: 'db' } } }),
+  ]) {
+    assert.deepEqual(portsFor(inSameNamespace({ app: 'web' }), narrowed), []);
+    assert.deepEqual(portsFor(OUTSIDER, narrowed), []);
+    assert.deepEqual(portsFor(inSameNamespace(memberLabels('guarded')), narrowed), [PORTS.client, PORTS.peer]);
+    assert.deepEqual(portsFor(inSameNamespace(snapshotPodLabels('guarded')), narrowed), [PORTS.client]);
+    assert.ok(canReach(OPERATOR, PORTS.client, narrowed));
+  }
+});
+
+test('the default policy ignores itself, and policies for other Pods or for egress', () => {
+  const byDefault = policyOf(rendered(undefined));
+  assert.deepEqual(besides(byDefault?.spec ?? {}, byDefault?.metadata), byDefault);
+  assert.deepEqual(besides({ podSelector: { matchLabels: { app: 'web' } } }), byDefault);
+  assert.deepEqual(besides({ podSelector: {}, policyTypes: ['Egress'] }), byDefault);
 });

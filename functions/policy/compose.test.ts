@@ -236,7 +236,7 @@ describe('a running cluster whose members are all ready', () => {
   ];
   const healthy = (stalled = 'False'): Resources =>
     created(clusterSpec({ tls }), [], { ...RUNNING, version: '3.6.16', conditions: conditions(stalled) });
-  const unrelated = { kind: 'NetworkPolicy', metadata: { name: 'demo-members', namespace: 'shop' } };
+  const unrelated = { kind: 'EtcdDefragPolicy', metadata: { name: 'demo-of-claim', namespace: 'shop' } };
   const run = (change: Partial<Parameters<typeof reconcile>[0]>): PipelineResult =>
     reconcile({ claim: clusterSpec({ tls }), policies: [], observed: healthy(), ...change });
   const outcome = (result: PipelineResult) => [condition(result, 'Stalled'), result.desired.composite?.ready];
@@ -256,7 +256,7 @@ describe('a running cluster whose members are all ready', () => {
         quorum: created(clusterSpec({ tls }), [policy('free')], quorumIn(healthy()).status).quorum ?? {},
       },
     },
-    NameTaken: { claim: clusterSpec({ tls, networkPolicy: {} }), others: [POLICY_CRD, namespaceWith(), unrelated] },
+    NameTaken: { claim: clusterSpec({ tls, defragmentation: {} }), others: [POLICY_CRD, namespaceWith(), unrelated] },
     PolicyBroken: { policies: broken },
   })) {
     test(`is not ready while it is stalled with ${reason}`, () =>

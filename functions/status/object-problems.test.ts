@@ -128,7 +128,7 @@ for (const error of ['Invalid', QUOTA]) {
         labels.filter((label) => !label.endsWith('undefined')),
         ['EtcdMember b'],
       );
-      assert.equal(labels.length, 5, 'nothing is deleted');
+      assert.equal(labels.length, 6, 'nothing is deleted');
     });
 
     test("for a policy's patch, which is named", () => {

@@ -12,10 +12,11 @@ import { asRecord, type Cluster } from '../composing/cluster.ts';
 import { CERTIFICATES_KEY, hasObservedGeneration } from '../composing/cluster-state.ts';
 import { findCondition, hasOutdatedConditions, transitionTime } from '../composing/conditions.ts';
 import { EXTERNAL_SERVICE_KEY } from '../composing/external-access.ts';
+import { POLICY_KEY } from '../composing/network-access.ts';
 import type { RunFunctionRequest } from '../composing/protocol.ts';
 import { hasValuesOf, refusalMessages } from '../composing/refused-objects.ts';
 import { DEFRAG_KEY } from '../members/defragmentation.ts';
-import { CLIENT_KEY, OLD_NAMES_KEY, POLICY_KEY } from '../network/compose.ts';
+import { CLIENT_KEY, OLD_NAMES_KEY } from '../network/compose.ts';
 import { fieldSources, patchSources, type Source } from './sources.ts';
 
 export type ObjectProblem = {

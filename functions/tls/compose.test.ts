@@ -6,6 +6,7 @@ import type {
 } from '../../api/generated/etcdcertificateset.gen.ts';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import { EVERYONE } from '../../api/network-access.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord } from '../composing/cluster.ts';
 import { QUORUM_KEY } from '../composing/cluster-state.ts';
@@ -13,6 +14,7 @@ import { observedCluster } from '../composing/observed-cluster.fixture.ts';
 import type { RunFunctionRequest, RunFunctionResponse } from '../composing/protocol.ts';
 import { INPUT_API_VERSION } from '../composing/step-input.ts';
 import { composeMembers } from '../members/compose.ts';
+import { composeNetwork } from '../network/compose.ts';
 import { CERT_MANAGER_REQUIRED } from './cert-manager.ts';
 import { validateCertificate } from './certificate-limits.ts';
 import { memberCommonName } from './certificate-names.ts';
@@ -406,7 +408,11 @@ describe('the Exposed condition', () => {
       observed: { composite: observedCluster(seen) },
     }).desired?.resources?.[QUORUM_KEY]?.resource as EtcdQuorum;
     const quorum = { metadata: { generation: 2 }, spec: composed.spec, status: { observedGeneration: 2, ...status } };
-    const resources = status === undefined ? {} : { [QUORUM_KEY]: { resource: quorum } };
+    const network = composeNetwork({
+      input: { apiVersion: INPUT_API_VERSION, kind: 'Network' },
+      observed: { composite: observedCluster(seen) },
+    }).desired?.resources;
+    const resources = status === undefined ? {} : { ...network, [QUORUM_KEY]: { resource: quorum } };
     const response = composeTls({
       input: { apiVersion: INPUT_API_VERSION, kind: 'Tls' },
       observed: { composite: observedCluster(spec), resources },
@@ -426,6 +432,20 @@ describe('the Exposed condition', () => {
       { managed: true, plaintextClients: true },
     ])
       assert.match(exposedCondition(tls === undefined ? {} : { tls }, enforced), /^Unknown ClientsNotAuthenticated/);
+  });
+
+  test('is True if neither authentication nor the NetworkPolicy keeps other namespaces out', () => {
+    const shop = { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'shop' } } };
+    const admitting = (clients: object[]): string => exposedCondition({ networkPolicy: { clients } }, {});
+    assert.match(admitting([shop]), /^Unknown ClientsNotAuthenticated/);
+    assert.match(admitting([{ namespaceSelector: {}, podSelector: { matchLabels: { app: 'shop' } } }]), /^Unknown/);
+    for (const clients of [EVERYONE, [shop, { namespaceSelector: {} }]])
+      assert.match(admitting(clients), /^True ClientsNotAuthenticated .* every namespace is admitted/);
+    assert.match(exposedCondition({ takeover: {} }, {}), /^True ClientsNotAuthenticated .* before you remove/);
+    // The policy is missing, as when the API server refuses it.
+    assert.match(exposedCondition({}, {}, { takeover: {} }), /^True ClientsNotAuthenticated .* does not exist/);
+    assert.match(exposedCondition({}), /^Unknown ClientsNotAuthenticated/);
+    assert.match(exposedCondition({}, { authEnabled: true }, { takeover: {} }), /^Unknown/);
   });
 
   test('is not False for what the controller has checked against another spec, or could not check', () => {

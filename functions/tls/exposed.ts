@@ -1,10 +1,12 @@
 /** The Exposed condition, which reports ways to reach a cluster's data without having been let in. */
 import { supportsAllowedHostnames } from '../../api/allowed-names.ts';
+import { networkPolicyName } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { equalJson } from '../../api/util/equal-json.ts';
 import type { Cluster } from '../composing/cluster.ts';
 import { hasObservedGeneration, observedQuorum } from '../composing/cluster-state.ts';
 import { findCondition, isConditionTrue } from '../composing/conditions.ts';
+import { admitsEveryone, requiresLogin } from '../composing/network-access.ts';
 import { withMemberTls } from '../composing/plaintext-clients.ts';
 import type { Condition, RunFunctionRequest } from '../composing/protocol.ts';
 import { type IssuerType, isExternalIssuer, isSharedIssuer } from '../composing/shared-issuer.ts';
@@ -25,6 +27,26 @@ const issuerName = (issuer: IssuerType & { readonly name: string }): string =>
 const authenticatesClients = (cluster: Cluster): boolean =>
   cluster.spec.auth?.enabled === true || resolveTls(cluster)?.client?.mutual === true;
 
+const whyOpen = ({ name, spec: { networkPolicy, takeover } }: Cluster): string => {
+  if (networkPolicy !== undefined)
+    return 'every namespace is admitted. List only the clients in spec.networkPolicy.clients';
+  return takeover === undefined
+    ? `NetworkPolicy ${networkPolicyName(name)} does not exist yet`
+    : 'spec.takeover admits everyone so that no client is cut off. List the clients in spec.networkPolicy.clients before you remove spec.takeover, because the default admits only this namespace';
+};
+
+/** Without authentication, a NetworkPolicy is all that protects the data, and its enforcement cannot be observed. */
+const networkGap = (request: RunFunctionRequest, cluster: Cluster): Gap => {
+  const reason = 'ClientsNotAuthenticated';
+  const anonymous = 'Clients need neither a certificate nor a password';
+  // A new cluster gets its policy together with its EtcdQuorum.
+  if (observedQuorum(request) === undefined || requiresLogin(request, cluster) || !admitsEveryone(request)) {
+    const message = `${anonymous}, so only NetworkPolicies keep others out, and the operator cannot verify that the network enforces them`;
+    return { reason, message, unconfirmed: true };
+  }
+  return { reason, message: `${anonymous}, and ${whyOpen(cluster)}` };
+};
+
 /** The gaps that the spec leaves, most severe first. */
 const findGaps = (cluster: Cluster): readonly Gap[] => {
   const { spec, version } = cluster;
@@ -33,16 +55,6 @@ const findGaps = (cluster: Cluster): readonly Gap[] => {
   const clients = client?.certManager?.operatorClientIssuerRef;
   const peers = peer?.certManager?.issuerRef;
   return [
-    ...(authenticatesClients(cluster)
-      ? []
-      : [
-          {
-            reason: 'ClientsNotAuthenticated',
-            message:
-              'Clients need neither a certificate nor a password, so only the network keeps others out, which the operator cannot verify',
-            unconfirmed: true,
-          } as const,
-        ]),
     ...(spec.auth?.enabled === true && client === undefined
       ? [
           {
@@ -113,8 +125,10 @@ export const exposedCondition = (request: RunFunctionRequest, cluster: Cluster):
     enforced?.reason === ('AuthNotEnforced' satisfies Reason) &&
     quorum?.status?.authEnabled !== true &&
     findCondition(quorum, 'Available')?.status === 'False';
+  const served = withMemberTls(cluster);
   const gaps = [
-    ...findGaps(withMemberTls(cluster)),
+    ...(authenticatesClients(served) ? [] : [networkGap(request, served)]),
+    ...findGaps(served),
     ...(enforced?.status === 'False' && !isUnobserved ? [enforced] : []),
   ];
   const confirmed = gaps.find((gap) => !('unconfirmed' in gap && gap.unconfirmed));

@@ -127,7 +127,10 @@ describe('members that are adopted in place', () => {
     await harness.settled();
     assert.deepEqual(predict(harness, { replicas: 3 }).objects, []);
     const { objects, remarks } = predict(harness, { takeover: null });
-    assert.deepEqual(objects, [{ change: 'Deleted', kind: 'EndpointSlice', name: 'demo-old-names' }]);
+    assert.deepEqual(objects, [
+      { change: 'Created', kind: 'NetworkPolicy', name: 'demo-members' },
+      { change: 'Deleted', kind: 'EndpointSlice', name: 'demo-old-names' },
+    ]);
     assert.match(remarks.join(), /clients can no longer use .* Service mydb/);
   });
 

@@ -20,7 +20,7 @@ const waitForTaken = async (ns: TestNamespace, ...objects: string[]): Promise<vo
 };
 
 test(
-  'a cluster waits for the names of its Services, and later for that of its NetworkPolicy',
+  'a cluster waits for the names of its Services, and later for that of its EtcdDefragPolicy',
   inNamespace('taken', async (ns) => {
     await using reader = await createDocsRunner(ns);
     const services = ['Service/demo', 'Service/demo-client'];
@@ -40,19 +40,20 @@ test(
     await reader.run(/kubectl delete Service.*/.exec(advice)?.[0] ?? assert.fail(advice));
     await ready(ns, 'demo', SLOW);
 
-    const policy = 'NetworkPolicy/demo-members';
+    const policy = 'EtcdDefragPolicy/demo-of-claim';
     const theirs = {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'NetworkPolicy',
-      metadata: { name: 'demo-members' },
-      spec: { podSelector: {} },
+      apiVersion: demo.apiVersion,
+      kind: 'EtcdDefragPolicy',
+      metadata: { name: 'demo-of-claim' },
+      spec: { clusterRef: { name: 'other' }, schedule: '0 3 * * *' },
     };
     await ns.apply(theirs);
     const version = await versionsOf(ns, policy);
     await edit(ns, 'demo', { networkPolicy: {}, defragmentation: {} });
     await waitForTaken(ns, policy);
     assert.equal(await versionsOf(ns, policy), version);
-    assert.match(await ns.kubectl(['get', 'etcddefragpolicies']), /demo-of-claim/, 'the rest of the edit is applied');
+    const composed = await ns.kubectl(['get', 'networkpolicy', 'demo-members', '-o', 'json']);
+    assert.match(composed, /snapshot-of/, 'the rest of the edit is applied');
 
     await reader.follow('runbooks/change-stuck.md', 'A name is taken', { names: { OBJECT: policy } });
     await condition(() => getCluster(ns, 'demo'), 'Accepted', { status: 'True' }, SLOW);

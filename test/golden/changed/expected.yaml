@@ -16,6 +16,10 @@ requirements:
       apiVersion: v1
       kind: Namespace
       matchName: team-a
+    network-policies:
+      apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      namespace: team-a
     policy-definition:
       apiVersion: apiextensions.k8s.io/v1
       kind: CustomResourceDefinition
@@ -39,6 +43,10 @@ status:
       reason: PolicyMissing
       status: Unknown
       type: PolicyCompliant
+    - message: Clients need neither a certificate nor a password, so only NetworkPolicies keep others out, and the operator cannot verify that the network enforces them
+      reason: ClientsNotAuthenticated
+      status: Unknown
+      type: Exposed
     - reason: Accepted
       status: "True"
       type: Accepted
@@ -101,6 +109,10 @@ name: demo-3
 kind: EtcdMember
 key: member-4
 name: demo-4
+---
+kind: NetworkPolicy
+key: network-policy
+name: demo-members
 ---
 kind: Service
 key: peer-service

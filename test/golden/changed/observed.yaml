@@ -95,3 +95,8 @@ metadata:
   generation: 1
   annotations: {crossplane.io/composition-resource-name: client-service}
   labels: {etcd-operator.cozystack.io/cluster: demo}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: demo-members, namespace: team-a, annotations: {crossplane.io/composition-resource-name: network-policy}}
+spec: {podSelector: {}, ingress: [{from: [{podSelector: {}}]}]}

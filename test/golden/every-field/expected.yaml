@@ -61,6 +61,10 @@ status:
       reason: PolicyMissing
       status: Unknown
       type: PolicyCompliant
+    - message: Clients need neither a certificate nor a password, so only NetworkPolicies keep others out, and the operator cannot verify that the network enforces them
+      reason: ClientsNotAuthenticated
+      status: Unknown
+      type: Exposed
     - reason: Accepted
       status: "True"
       type: Accepted

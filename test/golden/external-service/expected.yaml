@@ -39,7 +39,7 @@ status:
       reason: NotReported
       status: Unknown
       type: CertificatesValid
-    - message: Waiting for the operator to verify that members enforce spec.tls and spec.auth.
+    - message: The operator has not verified that members enforce spec.tls and spec.auth.
       reason: NotReported
       status: Unknown
       type: Exposed

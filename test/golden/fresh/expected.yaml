@@ -6,6 +6,11 @@ requirements:
       kind: ConfigMap
       matchName: demo-connection
       namespace: team-a
+    NetworkPolicy/demo-members:
+      apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      matchName: demo-members
+      namespace: team-a
     Service/demo:
       apiVersion: v1
       kind: Service
@@ -26,6 +31,10 @@ requirements:
       apiVersion: v1
       kind: Namespace
       matchName: team-a
+    network-policies:
+      apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      namespace: team-a
     policy-definition:
       apiVersion: apiextensions.k8s.io/v1
       kind: CustomResourceDefinition
@@ -41,6 +50,7 @@ notReady:
   - member-0
   - member-1
   - member-2
+  - network-policy
   - peer-service
   - quorum
 results:
@@ -57,6 +67,10 @@ status:
       reason: PolicyMissing
       status: Unknown
       type: PolicyCompliant
+    - message: Clients need neither a certificate nor a password, so only NetworkPolicies keep others out, and the operator cannot verify that the network enforces them
+      reason: ClientsNotAuthenticated
+      status: Unknown
+      type: Exposed
     - reason: Accepted
       status: "True"
       type: Accepted
@@ -352,6 +366,46 @@ metadata:
       name: demo
       uid: 7d2f1c52-0001-4000-8000-000000000001
 spec: (same as demo-0, except for the name)
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  annotations:
+    crossplane.io/composition-resource-name: network-policy
+  labels:
+    app.kubernetes.io/instance: demo
+    app.kubernetes.io/managed-by: etcd-operator
+    app.kubernetes.io/name: etcd
+    crossplane.io/composite: demo
+    etcd-operator.cozystack.io/cluster: demo
+  name: demo-members
+  namespace: team-a
+  ownerReferences:
+    - apiVersion: etcd-operator.cozystack.io/v1alpha2
+      blockOwnerDeletion: true
+      controller: true
+      kind: EtcdCluster
+      name: demo
+      uid: 7d2f1c52-0001-4000-8000-000000000001
+spec:
+  ingress:
+    - from:
+        - podSelector: {}
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: etcd-operator-system
+    - ports:
+        - port: 2381
+          protocol: TCP
+  podSelector:
+    matchExpressions:
+      - key: etcd-operator.cozystack.io/member
+        operator: Exists
+    matchLabels:
+      app.kubernetes.io/name: etcd
+      etcd-operator.cozystack.io/cluster: demo
+  policyTypes:
+    - Ingress
 ---
 apiVersion: v1
 kind: Service

@@ -6,6 +6,11 @@ requirements:
       kind: ConfigMap
       matchName: demo-connection
       namespace: team-a
+    NetworkPolicy/demo-members:
+      apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      matchName: demo-members
+      namespace: team-a
     Service/demo:
       apiVersion: v1
       kind: Service
@@ -26,6 +31,10 @@ requirements:
       apiVersion: v1
       kind: Namespace
       matchName: team-a
+    network-policies:
+      apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      namespace: team-a
     policy-definition:
       apiVersion: apiextensions.k8s.io/v1
       kind: CustomResourceDefinition
@@ -41,6 +50,7 @@ notReady:
   - member-0
   - member-1
   - member-2
+  - network-policy
   - peer-service
   - quorum
 results:
@@ -57,6 +67,10 @@ status:
       reason: PolicyMissing
       status: Unknown
       type: PolicyCompliant
+    - message: Clients need neither a certificate nor a password, so only NetworkPolicies keep others out, and the operator cannot verify that the network enforces them
+      reason: ClientsNotAuthenticated
+      status: Unknown
+      type: Exposed
     - reason: Accepted
       status: "True"
       type: Accepted
@@ -110,6 +124,10 @@ name: demo-1
 kind: EtcdMember
 key: member-2
 name: demo-2
+---
+kind: NetworkPolicy
+key: network-policy
+name: demo-members
 ---
 kind: Service
 key: peer-service

@@ -100,3 +100,8 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: demo-connection, namespace: team-a, annotations: {crossplane.io/composition-resource-name: connection}}
 data: {endpoints: "http://demo-client.team-a.svc:2379"}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: demo-members, namespace: team-a, annotations: {crossplane.io/composition-resource-name: network-policy}}
+spec: {podSelector: {}, ingress: [{from: [{podSelector: {}}]}]}

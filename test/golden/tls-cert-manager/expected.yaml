@@ -70,7 +70,7 @@ status:
       reason: CertificateNotIssued
       status: "False"
       type: CertificatesValid
-    - message: Waiting for the operator to verify that members enforce spec.tls and spec.auth.
+    - message: The operator has not verified that members enforce spec.tls and spec.auth.
       reason: NotReported
       status: Unknown
       type: Exposed

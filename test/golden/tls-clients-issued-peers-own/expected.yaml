@@ -70,8 +70,9 @@ status:
       reason: CertificateNotIssued
       status: "False"
       type: CertificatesValid
-    - reason: NothingExposed
-      status: "False"
+    - message: The operator has not verified that members enforce spec.tls and spec.auth.
+      reason: NotReported
+      status: Unknown
       type: Exposed
     - reason: Accepted
       status: "True"

@@ -60,8 +60,9 @@ status:
       reason: NotReported
       status: Unknown
       type: CertificatesValid
-    - reason: NothingExposed
-      status: "False"
+    - message: The operator has not verified that members enforce spec.tls and spec.auth.
+      reason: NotReported
+      status: Unknown
       type: Exposed
     - reason: Accepted
       status: "True"
