@@ -206,12 +206,14 @@ export const ANNOTATIONS = {
   protect: `${GROUP}/protect`,
   /** Set by the user on an EtcdCluster to delete it without waiting for a final snapshot. */
   skipLastSnapshot: `${GROUP}/skip-last-snapshot`,
-  /** On an EtcdQuorum: since when the deletion of its EtcdCluster has been waiting for the archive to be closed. */
+  /** On an EtcdQuorum: when the deletion of its EtcdCluster asked to block writes, for the last snapshot and the archive. */
   closeArchive: `${GROUP}/close-archive`,
   /** Set by the user on a cluster's cert-manager Secret to keep it when the cluster is deleted. */
   keep: `${GROUP}/keep`,
   /** On an EtcdQuorum: the EtcdPolicies whose changes the cluster may receive now. */
   policyWaves: `${GROUP}/policy-waves`,
+  /** On a retained volume: the URI of a snapshot that has all of its data, or empty if there is none. */
+  finalSnapshot: `${GROUP}/final-snapshot`,
   /** On a retained volume: what its member needs to resume, as JSON. */
   retainedMember: `${GROUP}/retained-member`,
   /** On a volume: the minimum revision (decimal) at which its member may start. */

@@ -3,6 +3,8 @@
  * it cannot parse.
  */
 
+import { ANNOTATIONS, LABELS } from './names.ts';
+
 /** What a member needs to resume from a retained volume. */
 export type RetainedMember = {
   readonly clusterID: string;
@@ -34,6 +36,15 @@ export const parseRetainedUntil = (label: string | undefined): number | undefine
   const time = Date.parse(`${match[1]}T${match[2] ?? '00'}:${match[3] ?? '00'}:00Z`);
   return Number.isNaN(time) ? undefined : time;
 };
+
+type Texts = { readonly [key: string]: string };
+
+/**
+ * When a retained volume expires, if ever. A volume without the final-snapshot annotation never does: an earlier release
+ * retained it, and set the label even if the volume had the only copy of the data.
+ */
+export const expiryOf = (labels: Texts, annotations: Texts): number | undefined =>
+  annotations[ANNOTATIONS.finalSnapshot] === undefined ? undefined : parseRetainedUntil(labels[LABELS.retainedUntil]);
 
 export const formatRetainedMember = ({ deletedAt, ...member }: RetainedMember): string =>
   JSON.stringify({ ...member, deletedAt: new Date(deletedAt).toISOString() });

@@ -372,7 +372,7 @@ spec:
                       maximum: 2592000
                       description: >-
                         Deadline in seconds for starting a snapshot that was missed because the operator or the cluster
-                        was unavailable. If several were missed, only the latest is taken. Defaults to 3600.
+                        was unavailable. If several were missed, only the latest is taken. Defaults to no deadline.
                     concurrencyPolicy:
                       type: string
                       enum: [Forbid, Allow]
@@ -1185,17 +1185,18 @@ spec:
                       type: string
                       enum: [Delete, Retain]
                       description: >-
-                        What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them
-                        after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same
-                        EtcdCluster resumes from their data.
+                        What happens to the volumes when the EtcdCluster is deleted. If unset, they are deleted after
+                        retainFor if a final snapshot has their data, and otherwise kept. Delete deletes them after
+                        retainFor in any case. Retain keeps them until you delete them. While they exist, reapplying the
+                        same EtcdCluster resumes from their data.
                     retainFor:
                       type: string
                       maxLength: 10
                       pattern: ^[0-9]{1,9}(m|h|d)$
                       description: >-
                         How long to keep the volumes after the EtcdCluster is deleted, in minutes, hours or days, such
-                        as 12h. 0h deletes them immediately. Defaults to 3d, or to 0h if retention is set to Delete.
-                        Ignored if retention is Retain.
+                        as 12h. 0h deletes them immediately, even without a final snapshot. Defaults to 3d, or to 0h if
+                        retention is Delete. Ignored if retention is Retain.
                 resources:
                   type: object
                   description: >-

@@ -52,7 +52,7 @@ export type EtcdClusterStorageMedium = '' | 'Memory';
  */
 export type EtcdClusterStorageIfExists = 'Wait' | 'Ignore';
 /**
- * What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.
+ * What happens to the volumes when the EtcdCluster is deleted. If unset, they are deleted after retainFor if a final snapshot has their data, and otherwise kept. Delete deletes them after retainFor in any case. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.
  */
 export type EtcdClusterStorageRetention = 'Delete' | 'Retain';
 /**
@@ -741,7 +741,7 @@ export interface EtcdClusterBackup {
    */
   ifExists?: EtcdClusterBackupIfExists;
   /**
-   * Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was unavailable. If several were missed, only the latest is taken. Defaults to 3600.
+   * Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was unavailable. If several were missed, only the latest is taken. Defaults to no deadline.
    */
   startingDeadlineSeconds?: number;
   /**
@@ -1370,11 +1370,11 @@ export interface EtcdClusterStorage {
    */
   ifExists?: EtcdClusterStorageIfExists;
   /**
-   * What happens to the volumes when the EtcdCluster is deleted. Delete (the default) deletes them after retainFor. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.
+   * What happens to the volumes when the EtcdCluster is deleted. If unset, they are deleted after retainFor if a final snapshot has their data, and otherwise kept. Delete deletes them after retainFor in any case. Retain keeps them until you delete them. While they exist, reapplying the same EtcdCluster resumes from their data.
    */
   retention?: EtcdClusterStorageRetention;
   /**
-   * How long to keep the volumes after the EtcdCluster is deleted, in minutes, hours or days, such as 12h. 0h deletes them immediately. Defaults to 3d, or to 0h if retention is set to Delete. Ignored if retention is Retain.
+   * How long to keep the volumes after the EtcdCluster is deleted, in minutes, hours or days, such as 12h. 0h deletes them immediately, even without a final snapshot. Defaults to 3d, or to 0h if retention is Delete. Ignored if retention is Retain.
    */
   retainFor?: string;
 }

@@ -8,7 +8,7 @@ import type { PersistentVolumeClaimSpec, PodSpec, ResourceRequirements } from 'k
  */
 export type EtcdMemberStorageMedium = '' | 'Memory';
 /**
- * What happens to the volume when the cluster is deleted. Retain also keeps the volume of a member that was replaced because of damaged data. Volumes of other replaced members are always deleted.
+ * What happens to the volume when the cluster is deleted. Retain also keeps the volume of a member that was replaced because etcd could not start on it.
  */
 export type EtcdMemberStorageRetention = 'Delete' | 'Retain';
 /**
@@ -82,13 +82,17 @@ export interface EtcdMemberStorage {
    */
   medium: EtcdMemberStorageMedium;
   /**
-   * What happens to the volume when the cluster is deleted. Retain also keeps the volume of a member that was replaced because of damaged data. Volumes of other replaced members are always deleted.
+   * What happens to the volume when the cluster is deleted. Retain also keeps the volume of a member that was replaced because etcd could not start on it.
    */
   retention: EtcdMemberStorageRetention;
   /**
-   * How long to keep the volume after the cluster is deleted, if retention is Delete. If unset, it is deleted immediately.
+   * How long to keep the volume after the cluster is deleted, if retention is Delete and a final snapshot has its data. If unset or zero, it is deleted immediately, with or without a snapshot.
    */
   retainFor?: string;
+  /**
+   * Whether the volume is deleted after retainFor even if no snapshot has its data. True if the EtcdCluster sets retention to Delete.
+   */
+  alwaysExpires?: boolean;
 }
 /**
  * etcd configuration. Unset options use etcd's defaults.

@@ -566,6 +566,10 @@ export interface EtcdSnapshotStatus {
    */
   revision?: string;
   /**
+   * True for the last snapshot of a deleted cluster if writes were blocked first, so that it has every acknowledged write.
+   */
+  final?: boolean;
+  /**
    * etcd version of the source member.
    */
   etcdVersion?: string;

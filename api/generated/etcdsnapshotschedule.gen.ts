@@ -359,7 +359,7 @@ export interface EtcdSnapshotScheduleSpec {
    */
   suspend?: boolean;
   /**
-   * Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was unavailable. If several were missed, only the latest is taken. Defaults to 3600.
+   * Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was unavailable. If several were missed, only the latest is taken. Defaults to no deadline.
    */
   startingDeadlineSeconds?: number;
   /**

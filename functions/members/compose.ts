@@ -196,13 +196,17 @@ const memberTls = (cluster: Cluster): Pick<EtcdMemberSpec, 'tls'> => {
   };
 };
 
-/** How long volumes are retained after deletion by default: long enough to undo a Friday mistake on Monday. */
+/** How long volumes outlive their final snapshot by default: long enough to undo a Friday mistake on Monday. */
 const DEFAULT_RETAIN_FOR = '3d';
 
-const retentionSettings = (cluster: Cluster): Pick<EtcdMemberSpec['storage'], 'retention' | 'retainFor'> => {
+const retentionSettings = (cluster: Cluster): Omit<EtcdMemberSpec['storage'], 'medium'> => {
   const { storage = {} } = cluster.spec;
   const { retention, retainFor = retention === undefined ? DEFAULT_RETAIN_FOR : undefined } = storage;
-  return { retention: retention ?? 'Delete', ...(isMemory(cluster) ? {} : omitUndefined({ retainFor })) };
+  const alwaysExpires = (retention === 'Delete' && retainFor !== undefined) || undefined;
+  return {
+    retention: retention ?? 'Delete',
+    ...(isMemory(cluster) ? {} : omitUndefined({ retainFor, alwaysExpires })),
+  };
 };
 
 const memberSpec = (

@@ -19,7 +19,7 @@ import {
 } from '../../runtime/ports/kube.ts';
 import { SYSTEM_NAMESPACE } from '../advice/actions.ts';
 import { adoptedMembers } from '../cluster/adopted.ts';
-import { type DeletedCluster, findDeletedClusters, formatRetention } from '../cluster/deleted.ts';
+import { findRetained, formatRetention, type Retained } from '../cluster/deleted.ts';
 import { ifKnown, known, type ObservedCauses, type ObservedCluster, type Read } from '../cluster/observed.ts';
 import type { CommandContext, Connection } from './command.ts';
 import { CommandError } from './command-error.ts';
@@ -80,17 +80,17 @@ export const readAll = async <T extends KubeObject>(
 export const readEtcdClusters = (reader: Reader, namespace: string | undefined) =>
   readAll(reader, resources.etcdclusters, namespace);
 
-/** Lists deleted clusters with retained volumes. */
+/** Lists deleted clusters with retained volumes, and other volumes that were kept. */
 export const readDeleted = (
   { kube, signal, deadlineMs }: Reader,
   namespace: string | undefined,
-): Promise<Read<readonly DeletedCluster[]>> =>
+): Promise<Read<Retained>> =>
   tryRead(
     'deleted clusters that can still be brought back',
     `list persistentvolumeclaims ${inNamespace(namespace)}`,
     kube
       .list(resources.persistentvolumeclaims, { namespace, labelSelector: LABELS.retained, signal, deadlineMs })
-      .then(({ items }) => findDeletedClusters(items)),
+      .then(({ items }) => findRetained(items)),
   );
 
 const UNDELETE = 'apply the same EtcdCluster again to get its data back. See docs/guides/deletion.md';
@@ -100,7 +100,7 @@ const notFoundError = async (reader: Reader, namespace: string, name: string): P
     readDeleted(reader, namespace),
     tryRead('', '', reader.kube.list(resources.etcdclusters, { namespace, ...reader })),
   ]);
-  const found = ifKnown(deleted)?.find((cluster) => cluster.name === name);
+  const found = ifKnown(deleted)?.deleted.find((cluster) => cluster.name === name);
   if (found !== undefined) {
     return new CommandError(
       `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes are retained ${formatRetention(found)}: ${UNDELETE}`,
@@ -115,7 +115,7 @@ const notFoundError = async (reader: Reader, namespace: string, name: string): P
         : [names.length === 0 ? 'It has no clusters.' : `It has: ${names.slice(0, 20).join(', ')}.`]),
       deleted.known
         ? 'To see all namespaces: kubectl etcd status -A'
-        : `Cannot check for retained volumes: ${deleted.missing.why}. If ${name} was deleted within its retention period (three days by default), ${UNDELETE}`,
+        : `Cannot check for retained volumes: ${deleted.missing.why}. If ${name} was deleted and its volumes still exist, ${UNDELETE}`,
     ].join(' '),
   );
 };

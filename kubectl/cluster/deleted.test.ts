@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
 import { formatRetainedMember, formatRetainedUntil } from '../../api/retained-volume.ts';
-import { findDeletedClusters, formatRetention } from './deleted.ts';
+import { findRetained, formatRetention } from './deleted.ts';
 import { known } from './observed.ts';
 import { buildOverview } from './overview.ts';
 import { overviewText } from './status-text.ts';
@@ -19,6 +19,7 @@ const volume = (namespace: string, cluster: string, deletedAt: number, until?: n
       ...(until === undefined ? {} : { [LABELS.retainedUntil]: formatRetainedUntil(until) }),
     },
     annotations: {
+      [ANNOTATIONS.finalSnapshot]: until === undefined ? '' : 's3://b/demo.db',
       [ANNOTATIONS.retainedMember]: formatRetainedMember({
         clusterID: 'c1',
         memberID: 'a1',
@@ -38,7 +39,7 @@ describe('deleted clusters with retained volumes', () => {
   ];
 
   it('are listed once each, most recently deleted first', () => {
-    const found = findDeletedClusters(volumes);
+    const found = findRetained(volumes).deleted;
     assert.deepEqual(
       found.map((cluster) => [cluster.namespace, cluster.name, formatRetention(cluster)]),
       [
@@ -48,16 +49,28 @@ describe('deleted clusters with retained volumes', () => {
     );
   });
 
-  it('do not include volumes that were kept only for inspection', () => {
-    assert.deepEqual(findDeletedClusters([{ metadata: { labels: { [LABELS.retained]: 'demo' } } }]), []);
+  it('are listed apart from the volumes of former members', () => {
+    const metadata = { name: 'demo-1-x7k2p', namespace: 'team-a', labels: { [LABELS.retained]: 'demo' } };
+    const list = buildOverview([], NOW, 'team-a', known(findRetained([{ metadata }])));
+    assert.deepEqual([list.deleted, list.keptVolumes], [undefined, [{ name: 'demo-1-x7k2p', namespace: 'team-a' }]]);
+    assert.match(
+      overviewText({ width: 100, colours: false }, list),
+      /former members.*\n {2}demo-1-x7k2p, until you delete/,
+    );
+  });
+
+  it('do not expire if an earlier release retained them', () => {
+    const old = volume('team-a', 'demo', NOW, NOW + 72 * HOUR);
+    delete old.metadata?.annotations?.[ANNOTATIONS.finalSnapshot];
+    assert.deepEqual(findRetained([old]).deleted.map(formatRetention), ['until you delete them']);
   });
 
   it('are listed below the existing clusters, even if there are none', () => {
     const page = { width: 100, colours: false };
-    const text = overviewText(page, buildOverview([], NOW, undefined, known(findDeletedClusters(volumes))));
+    const text = overviewText(page, buildOverview([], NOW, undefined, known(findRetained(volumes))));
     assert.match(
       text,
-      /^No EtcdClusters found in any namespace\.\n\nDeleted, .*\n {2}team-a\/demo, until 2026-01-04 00:00 UTC/,
+      /^No EtcdClusters found in any namespace\.\n\nDeleted, .*\n {2}team-a\/demo, until 2026-01-04 00:00 UTC \(final snapshot stored\)\n.* \(no final snapshot\)$/,
     );
     assert.equal(overviewText(page, buildOverview([], NOW, undefined)), 'No EtcdClusters found in any namespace.');
   });

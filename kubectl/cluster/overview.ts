@@ -1,9 +1,9 @@
 /** Builds the result of `status` without a name. It uses only the EtcdClusters, so that one list request is enough. */
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
-import type { DeletedCluster } from './deleted.ts';
+import type { DeletedCluster, KeptVolume, Retained } from './deleted.ts';
 import { type ClusterHealth, evaluateHealth, severity } from './health.ts';
-import { ifKnown, known, missingIn, type NotShown, type Read } from './observed.ts';
+import { known, missingIn, type NotShown, type Read } from './observed.ts';
 import { OUTPUT_VERSION } from './status.ts';
 
 export type ClusterOverview = Omit<ClusterHealth, 'serving'> & {
@@ -24,23 +24,29 @@ export type ClusterStatusList = {
   readonly items: readonly ClusterOverview[];
   /** Deleted clusters with retained volumes. Absent if there are none. */
   readonly deleted?: readonly DeletedCluster[];
+  /** Other retained volumes. Absent if there are none. */
+  readonly keptVolumes?: readonly KeptVolume[];
   /** What could not be read. Absent if everything was read. */
   readonly notShown?: readonly NotShown[];
 };
+
+const withoutEmpty = ({ deleted, keptVolumes }: Retained): Partial<Retained> => ({
+  ...(deleted.length === 0 ? {} : { deleted }),
+  ...(keptVolumes.length === 0 ? {} : { keptVolumes }),
+});
 
 /** Lists all clusters, worst first. */
 export const buildOverview = (
   etcdClusters: readonly EtcdCluster[],
   now: number,
   namespace: string | undefined,
-  deleted: Read<readonly DeletedCluster[]> = known([]),
+  retained: Read<Retained> = known({ deleted: [], keptVolumes: [] }),
 ): ClusterStatusList => ({
   apiVersion: OUTPUT_VERSION,
   kind: 'ClusterStatusList',
   ...omitUndefined({ namespace }),
   at: new Date(now).toISOString(),
-  ...(ifKnown(deleted)?.length === 0 ? {} : omitUndefined({ deleted: ifKnown(deleted) })),
-  ...(deleted.known ? {} : { notShown: missingIn([deleted]) }),
+  ...(retained.known ? withoutEmpty(retained.value) : { notShown: missingIn([retained]) }),
   items: etcdClusters
     .map((etcdCluster) => {
       const name = etcdCluster.metadata.name ?? '';

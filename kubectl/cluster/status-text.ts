@@ -17,7 +17,7 @@ import {
 } from '../util/terminal.ts';
 import { ARCHIVING_SUSPENDED } from './archive.ts';
 import { archiveText } from './archive-text.ts';
-import { formatRetention } from './deleted.ts';
+import { formatRetention, type KeptVolume } from './deleted.ts';
 import { type Cause, isAllWell, type State, unmentionedWarnings } from './health.ts';
 import { splitMessage } from './message.ts';
 import type { NotShown } from './observed.ts';
@@ -263,21 +263,28 @@ export const reasonSummary = (cluster: ClusterOverview): string => {
   return cause === undefined ? '' : `${cause.reason}: ${splitMessage(cause.message).facts.join('; ')}`;
 };
 
-/** Lists deleted clusters with retained volumes, in case the user is looking for one of them. */
-const deletedText = ({ deleted = [], namespace }: ClusterStatusList): string[] =>
-  deleted.length === 0
-    ? []
-    : [
-        '',
-        'Deleted, with retained volumes. To resume one, apply the same EtcdCluster again:',
-        ...deleted.map(
-          (cluster) =>
-            `  ${namespace === undefined ? `${cluster.namespace}/` : ''}${cluster.name}, ${formatRetention(cluster)}`,
-        ),
-      ];
+/** Lists retained volumes, in case the user is looking for a deleted cluster or for space to free. */
+const retainedText = ({ deleted = [], keptVolumes = [], namespace }: ClusterStatusList): string[] => {
+  const line = (one: KeptVolume): string =>
+    `  ${namespace === undefined ? `${one.namespace}/` : ''}${one.name}, ${formatRetention(one)}`;
+  const section = (title: string, lines: readonly string[]): string[] =>
+    lines.length === 0 ? [] : ['', title, ...lines];
+  return [
+    ...section(
+      'Deleted, with retained volumes. To resume one, apply the same EtcdCluster again:',
+      deleted.map(
+        (one) => `${line(one)} (${one.finalSnapshot === undefined ? 'no final snapshot' : 'final snapshot stored'})`,
+      ),
+    ),
+    ...section(
+      'PersistentVolumeClaims of former members, which may have data that no other member has:',
+      keptVolumes.map(line),
+    ),
+  ];
+};
 
 export const overviewText = (page: Page, list: ClusterStatusList): string =>
-  [clustersText(page, list), ...deletedText(list), ...notShownText(page, list.notShown ?? [])].join('\n');
+  [clustersText(page, list), ...retainedText(list), ...notShownText(page, list.notShown ?? [])].join('\n');
 
 const clustersText = (page: Page, list: ClusterStatusList): string => {
   const { items, namespace } = list;

@@ -281,15 +281,18 @@ export const createIfAbsent = async <T extends KubeObject>(
 export const retainVolume = (
   stepCtx: StepContext,
   volume: ObjectName,
-  { until, of }: Partial<Retention> = {},
+  { until, finalSnapshot = '', of }: Partial<Retention> = {},
 ): Promise<boolean> =>
   patchVolume(stepCtx, volume, {
     labels: {
       [LABELS.cluster]: null,
       [LABELS.retained]: stepCtx.observed.cluster,
-      ...(until === undefined ? {} : { [LABELS.retainedUntil]: formatRetainedUntil(until) }),
+      [LABELS.retainedUntil]: until === undefined ? null : formatRetainedUntil(until),
     },
-    ...(of === undefined ? {} : { annotations: { [ANNOTATIONS.retainedMember]: formatRetainedMember(of) } }),
+    annotations: {
+      [ANNOTATIONS.finalSnapshot]: finalSnapshot,
+      ...(of === undefined ? {} : { [ANNOTATIONS.retainedMember]: formatRetainedMember(of) }),
+    },
   });
 
 export const deletePods = async (stepCtx: StepContext, pods: readonly ObjectName[]): Promise<void> => {

@@ -92,14 +92,19 @@ spec:
                       enum: [Delete, Retain]
                       description: >-
                         What happens to the volume when the cluster is deleted. Retain also keeps the volume of a member
-                        that was replaced because of damaged data. Volumes of other replaced members are always deleted.
+                        that was replaced because etcd could not start on it.
                     retainFor:
                       type: string
                       maxLength: 10
                       pattern: ^[0-9]{1,9}(m|h|d)$
                       description: >-
-                        How long to keep the volume after the cluster is deleted, if retention is Delete. If unset, it
-                        is deleted immediately.
+                        How long to keep the volume after the cluster is deleted, if retention is Delete and a final
+                        snapshot has its data. If unset or zero, it is deleted immediately, with or without a snapshot.
+                    alwaysExpires:
+                      type: boolean
+                      description: >-
+                        Whether the volume is deleted after retainFor even if no snapshot has its data. True if the
+                        EtcdCluster sets retention to Delete.
                 options:
                   type: object
                   description: etcd configuration. Unset options use etcd's defaults.

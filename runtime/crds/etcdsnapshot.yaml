@@ -208,6 +208,11 @@ spec:
                     checksum: {type: string, description: 'Checksum of the stored object, as sha256:<hex>.'}
                     encryptionKeyID: {type: string, description: ID of the encryption key. Unset if the snapshot is not encrypted.}
                 revision: {type: string, description: 'Revision up to which the snapshot is complete, in decimal.'}
+                final:
+                  type: boolean
+                  description: >-
+                    True for the last snapshot of a deleted cluster if writes were blocked first, so that it has every
+                    acknowledged write.
                 etcdVersion: {type: string, description: etcd version of the source member.}
                 clusterID: {type: string, description: etcd cluster ID.}
                 member: {type: string, description: EtcdMember that the snapshot was taken from.}

@@ -80,7 +80,7 @@ spec:
                   maximum: 2592000
                   description: >-
                     Deadline in seconds for starting a snapshot that was missed because the operator or the cluster was
-                    unavailable. If several were missed, only the latest is taken. Defaults to 3600.
+                    unavailable. If several were missed, only the latest is taken. Defaults to no deadline.
                 concurrencyPolicy:
                   type: string
                   enum: [Forbid, Allow]

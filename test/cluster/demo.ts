@@ -267,7 +267,7 @@ async function demo(): Promise<void> {
   print(`   kubectl scale etcdcluster ${name} -n ${namespace} --replicas=5`);
   print(`   kubectl get etcdcluster ${name} -n ${namespace} --watch`);
   print(`   kubectl describe etcdcluster ${name} -n ${namespace}`);
-  print(`   kubectl delete etcdcluster ${name} -n ${namespace}                # its volumes stay for three days`);
+  print(`   kubectl delete etcdcluster ${name} -n ${namespace}                # its volumes stay`);
   if (cluster.local) print('   npm run cluster -- down                                  # the whole cluster');
 }
 

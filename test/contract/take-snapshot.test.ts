@@ -10,8 +10,12 @@ import { after, describe, test } from 'node:test';
 import { promisify } from 'node:util';
 import { parseSnapshotKey } from '../../runtime/adapters/encryption-keys.ts';
 import { createFileStore } from '../../runtime/adapters/files/file-store.ts';
+import { BoltReader } from '../../runtime/agent/bbolt/reader.ts';
+import { fetchSnapshot } from '../../runtime/agent/restore/fetch-snapshot.ts';
 import { readManifest, takeSnapshot } from '../../runtime/agent/snapshot/take-snapshot.ts';
+import { isolatesAlarms } from '../../runtime/core/cluster/alarms.ts';
 import { manifestKey } from '../../runtime/core/store/manifest.ts';
+import { WRITE_BLOCK } from '../../runtime/ports/etcd.ts';
 import { StoreError } from '../../runtime/ports/snapshot-store.ts';
 import { ensureEtcd } from '../../scripts/lib/builds.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
@@ -120,5 +124,39 @@ for (const version of memberEtcdVersions) {
         );
       }
     });
+  });
+}
+
+for (const version of memberEtcdVersions.filter(isolatesAlarms)) {
+  test(`the final snapshot of etcd ${version} needs blocked writes, and is restored without the block`, async () => {
+    await using lab = await realEtcd(version).open();
+    const place = await lab.allocateAddress('m0');
+    await lab.run(place, { initialCluster: [place], state: 'new', token: 't' });
+    const client = lab.clients.at({ url: place.clientURL });
+    while ((await client.status().catch(() => undefined))?.leaderId === undefined);
+    const revision = await client.put('last', 'write');
+    const root = await mkdtemp(join(directory, 'final-'));
+    const store = createFileStore({ root, name: 'backups' });
+    const order = {
+      snapshot: { name: 'last', uid: '11111111-aaaa' },
+      cluster: { namespace: 'shop', name: 'orders', uid: 'c1', clusterID: (await client.status()).clusterId },
+      members: [{ member: 'orders-0', url: place.clientURL }],
+    };
+    const tools = { store, etcd: lab.clients, endpoint: (url: string) => ({ url }), now: () => new Date() };
+    await assert.rejects(takeSnapshot({ ...order, final: true }, tools), /has not blocked writes/);
+    await client.arm(WRITE_BLOCK);
+    await assert.rejects(takeSnapshot(order, tools), /rejects writes/);
+    const { key, manifest } = await takeSnapshot({ ...order, final: true }, tools);
+    assert.deepEqual([manifest.final, manifest.revision, manifest.keys], [true, String(revision), '1']);
+
+    const work = join(root, 'work');
+    await fetchSnapshot({ source: { kind: 'pvc', claimName: 'backups', subPath: key }, version }, store, work);
+    using stored = new BoltReader(join(root, key));
+    using fetched = new BoltReader(join(work, 'snapshot.db'));
+    const entries = (database: BoltReader, bucket: string) => [...database.entries(bucket, 'descending')];
+    assert.deepEqual([entries(stored, 'alarm').length, entries(fetched, 'alarm').length], [1, 0]);
+    assert.deepEqual(entries(fetched, 'key'), entries(stored, 'key'));
+    const etcdutl = join(dirname(await ensureEtcd(version, () => undefined)), 'etcdutl');
+    await run(etcdutl, ['snapshot', 'restore', join(work, 'snapshot.db'), '--data-dir', join(root, 'restored')]);
   });
 }

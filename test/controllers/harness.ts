@@ -224,7 +224,7 @@ export const createHarness = ({
   const store = fakeKubeStore({
     now: clock.now,
     ownedUpdates: false,
-    generateUid: () => `00000000-0000-4000-8000-${String(++uids).padStart(12, '0')}`,
+    generateUid: () => `${String(++uids).padStart(8, '0')}-0000-4000-8000-${String(uids).padStart(12, '0')}`,
   });
   store.put(resources.namespaces, { metadata: { name: NAMESPACE }, status: { phase: 'Active' } });
   const server = kubeInProcess(store);

@@ -51,6 +51,7 @@ export type Shape = {
   readonly version: string;
   readonly medium: '' | 'Memory';
   readonly retention: 'Delete' | 'Retain';
+  /** As with an explicit `retention: Delete`, because the simulation takes no snapshots. */
   readonly retainFor: string | undefined;
   readonly options: EtcdMemberSpec['options'];
   /** Stands in for the entire Pod template. */
@@ -80,7 +81,11 @@ const metadataOf = ({ label }: Shape): { labels?: Record<string, string> } =>
 export const memberSpec = (shape: Shape): EtcdMemberSpec => ({
   clusterName: CLUSTER,
   version: shape.version,
-  storage: { medium: shape.medium, retention: shape.retention, ...omitUndefined({ retainFor: shape.retainFor }) },
+  storage: {
+    medium: shape.medium,
+    retention: shape.retention,
+    ...(shape.retainFor === undefined ? {} : { retainFor: shape.retainFor, alwaysExpires: true }),
+  },
   ...omitUndefined({ options: shape.options }),
   ...(shape.missingSecret === true ? { tls: { peer: { secretName: 'missing' } } } : {}),
   template: {

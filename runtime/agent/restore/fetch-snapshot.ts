@@ -13,6 +13,7 @@ import {
 } from '../../core/store/manifest.ts';
 import { locationName, storeOf } from '../../core/store/stores.ts';
 import { type SnapshotStore, StoreError } from '../../ports/snapshot-store.ts';
+import { BUCKETS } from '../archive/etcd-schema.ts';
 import { decryptStream, KeyMissing, NotSealed, SealBroken } from '../encryption/encryption.ts';
 import { loadKeysFor } from '../encryption/snapshot-keys.ts';
 import { withDigest } from '../files/digest-stream.ts';
@@ -20,6 +21,7 @@ import { saveDatabase } from '../files/save-snapshot.ts';
 import { DatabaseDamaged } from '../files/verified-database.ts';
 import { readManifest } from '../snapshot/take-snapshot.ts';
 import { toSnapshotStream } from './foreign-snapshot.ts';
+import { rewriteSnapshot, SCRATCH_FILE } from './rewrite-snapshot.ts';
 import { type Cause, Unrestorable } from './unrestorable.ts';
 
 export type FetchRequest = {
@@ -96,7 +98,7 @@ export const clearWork = async (work: string): Promise<void> => {
   await mkdir(work, { recursive: true, mode: 0o700 });
   await rm(join(work, 'restored'), { recursive: true, force: true });
   await rm(join(work, 'opened'), { recursive: true, force: true });
-  for (const file of ['snapshot.db', 'reset.db', 'reset.db.part']) await rm(join(work, file), { force: true });
+  for (const file of ['snapshot.db', SCRATCH_FILE, `${SCRATCH_FILE}.part`]) await rm(join(work, file), { force: true });
 };
 
 /**
@@ -193,6 +195,8 @@ export const fetchSnapshot = async (
         : (error as Error).message;
     throw new Unrestorable(reason, `${store.uri(key)}: ${detail}`);
   });
+  // The alarm that blocked writes for the deletion would block them in the restored cluster too.
+  if (manifest?.final === true) await rewriteSnapshot(work, new Map([[BUCKETS.alarm, []]]));
   return {
     revision: manifest?.revision ?? '0',
     version: manifest?.etcdVersion,

@@ -114,9 +114,10 @@ export const selectSource = async (
   members: Members,
   clusterID: string,
   corruptMembers?: readonly string[],
+  final?: boolean,
 ): Promise<SelectedSource> => {
   const candidates = await withRetries(() => askMembers(members), lacksMajority, members.call);
-  const ranked = rankSources(candidates, clusterID, corruptMembers);
+  const ranked = rankSources(candidates, clusterID, corruptMembers, final);
   if ('none' in ranked) throw new NoSource(ranked.none);
   const sources = await dropIncomplete(ranked, members);
   return confirm(sources[0] ?? ranked[0], sources, members);

@@ -24,7 +24,7 @@ import { blobs } from '../files/save-snapshot.ts';
 import { verifyDatabaseStream } from '../files/verified-database.ts';
 import { ignoreEtcdError, selectSource } from './select-source.ts';
 
-export type SnapshotOrder = Pick<SnapshotRequest, 'snapshot' | 'cluster' | 'members'> & {
+export type SnapshotOrder = Pick<SnapshotRequest, 'snapshot' | 'cluster' | 'members' | 'final'> & {
   /** Prefix of the destination. */
   readonly prefix?: string | undefined;
   /** Name of the schedule that created the snapshot. */
@@ -92,7 +92,7 @@ export const storeSnapshot = async (
   const clientOf = (name: string): EtcdMemberClient =>
     etcd.at(endpoint(order.members.find(({ member }) => member === name)?.url ?? ''));
   const names = order.members.map(({ member }) => member);
-  const source = await selectSource({ names, clientOf, call }, cluster.clusterID, cluster.corruptMembers);
+  const source = await selectSource({ names, clientOf, call }, cluster.clusterID, cluster.corruptMembers, order.final);
   const client = clientOf(source.member);
   const { status, hash, confirmedBy } = source;
   const key = chooseKey(status);
@@ -140,7 +140,7 @@ export const storeSnapshot = async (
     sha256,
     ...(encryptionKey === undefined ? {} : { encryption: { keyID: encryptionKey.id } }),
     ...(hash === undefined ? {} : { hashKv: { hash: hash.hash, compactRevision: String(hash.compactRevision) } }),
-    ...omitUndefined({ confirmedBy }),
+    ...omitUndefined({ confirmedBy, final: order.final }),
     ...(keys === undefined ? {} : { keys: String(keys) }),
     takenAt: tools.now().toISOString(),
   };

@@ -1,7 +1,7 @@
 /** Finds the volumes that were retained when an EtcdCluster with this name was deleted. */
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS, memberOfIncarnation } from '../../../api/names.ts';
-import { parseRetainedMember, parseRetainedUntil } from '../../../api/retained-volume.ts';
+import { expiryOf, parseRetainedMember } from '../../../api/retained-volume.ts';
 import { type Fact, known, unknownFromError } from '../../core/cluster/fact.ts';
 import type { ObservedQuorum, ObservedRetained } from '../../core/cluster/observed.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
@@ -18,7 +18,7 @@ const observedRetained = (ctx: ControllerContext, volume: Stored<PersistentVolum
     // EtcdMember that does not exist.
     member: memberOfIncarnation(name),
     deleting: isDeleting(ctx, volume),
-    until: parseRetainedUntil(labels[LABELS.retainedUntil]),
+    until: expiryOf(labels, annotations),
     revision: parseRevisionFloor(annotations[ANNOTATIONS.revisionFloor]),
     of: parseRetainedMember(annotations[ANNOTATIONS.retainedMember]),
   };

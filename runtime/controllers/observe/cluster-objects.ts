@@ -24,6 +24,7 @@ import type {
 } from '../../core/cluster/observed.ts';
 import { RECREATED_SOURCE, resolveSource } from '../../core/restore/restores.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
+import { lastSnapshotName } from '../../core/snapshots/last-snapshot.ts';
 import type { OwnArchive } from '../../core/store/sources.ts';
 import type { Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
@@ -82,6 +83,20 @@ const observedMember = (
   };
 };
 
+/** Only the current owner's snapshot counts, because an orphaned member may have served since an earlier deletion. */
+const observeFinalSnapshot = (
+  snapshots: ControllerContext['caches']['snapshots'],
+  { namespace, name }: ClusterName,
+  member: Stored<EtcdMember>,
+): Pick<ObservedMember, 'finalSnapshot'> => {
+  const owner = controllerUID(member);
+  const snapshot = owner === undefined ? undefined : snapshots.get(namespace, lastSnapshotName(name, owner));
+  const { final, artifact, clusterID } = snapshot?.status ?? {};
+  return final === true && artifact !== undefined && clusterID !== undefined
+    ? { finalSnapshot: { uri: artifact.uri, clusterID } }
+    : {};
+};
+
 /**
  * Returns the members sorted by ordinal. `memberOf` maps the UID of each Pod and volume to the EtcdMember named in its
  * label.
@@ -101,7 +116,9 @@ export const observedMembers = (
       const ordinal = parseOrdinal(cluster.name, name);
       const own = <T extends ObservedPod | ObservedVolume>(objects: readonly T[]): readonly T[] =>
         objects.filter(({ uid }) => memberOf.get(uid) === name).toSorted(byName);
-      return ordinal === undefined ? [] : [observedMember(member, ordinal, own(pods), own(volumes))];
+      if (ordinal === undefined) return [];
+      const observed = observedMember(member, ordinal, own(pods), own(volumes));
+      return [{ ...observed, ...observeFinalSnapshot(caches.snapshots, cluster, member) }];
     })
     .toSorted((a, b) => a.ordinal - b.ordinal);
 

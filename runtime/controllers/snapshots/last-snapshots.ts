@@ -5,21 +5,22 @@ import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS, LAST_SNAPSHOT_FINALIZER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { canBlockWrites } from '../../core/cluster/alarms.ts';
+import { keepsUnsavedData } from '../../core/cluster/volume-retention.ts';
 import { isArchiving } from '../../core/lineage/closing.ts';
 import {
+  type LastSnapshotDecision,
   type LastSnapshotObserved,
   type LastSnapshotStep,
   lastSnapshotName,
-  losesData,
+  planAfterRejection,
   planLastSnapshot,
-  rejectedEvent,
 } from '../../core/snapshots/last-snapshot.ts';
 import type { ObservedCluster } from '../../core/snapshots/snapshot-plan.ts';
 import { findOwnArchive } from '../../core/store/sources.ts';
 import { isKubeError, isRejection, resources, type Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { isTerminating } from '../observe/etcd-cluster.ts';
-import { BLOCKED_RECHECK_MS, CONFLICT_RETRY_MS, snapshotKind, tryWrite } from './snapshot-jobs.ts';
+import { CONFLICT_RETRY_MS, snapshotKind, tryWrite } from './snapshot-jobs.ts';
 import { observedCluster } from './snapshots.ts';
 import { type LastSnapshotContext, lastSnapshotDestination, syncStoreSecrets } from './store-secrets.ts';
 
@@ -46,19 +47,19 @@ const stateOf = (cluster: ObservedCluster | undefined): LastSnapshotObserved['me
   return cluster.clusterID === undefined ? 'unformed' : 'formed';
 };
 
-const observeOpenArchive = (
+const observeClosing = (
   { caches }: LastSnapshotContext,
   cluster: ClusterName,
-): LastSnapshotObserved['openArchive'] => {
+): Pick<LastSnapshotObserved, 'block' | 'openArchive'> => {
   const quorum = caches.quorums.get(cluster.namespace, cluster.name);
+  if (quorum === undefined || quorum.spec.suspend === true) return { block: undefined };
+  const { clusterID, version, writesBlockedAt } = quorum.status ?? {};
   const { status } = findOwnArchive(caches.schedules.byIndex(clusterKey(cluster))) ?? {};
-  const isOpen = status?.finalRevision === undefined && isArchiving(status, quorum?.status?.clusterID);
-  if (status === undefined || !isOpen || quorum?.spec.suspend === true) return undefined;
-  const requested = quorum?.metadata.annotations?.[ANNOTATIONS.closeArchive];
+  const requested = quorum.metadata.annotations?.[ANNOTATIONS.closeArchive];
+  const requestedAt = requested === undefined ? undefined : Date.parse(requested);
   return {
-    uri: status.uri,
-    canBlockWrites: canBlockWrites(quorum?.status?.version),
-    closeRequestedAt: requested === undefined ? undefined : Date.parse(requested),
+    block: canBlockWrites(version) ? { requestedAt, isInEffect: writesBlockedAt !== undefined } : undefined,
+    openArchive: status?.finalRevision === undefined && isArchiving(status, clusterID) ? status?.uri : undefined,
   };
 };
 
@@ -85,9 +86,9 @@ const observeEtcdCluster = async (
     declined: annotations[ANNOTATIONS.skipLastSnapshot] !== undefined,
     namespaceTerminating: held && deletion !== undefined && (await isTerminating(ctx, namespace, signal)),
     destination: lastSnapshotDestination(ctx, etcdCluster),
-    losesData: members.length === 0 ? undefined : members.some(({ spec }) => losesData(spec.storage)),
+    keepsVolumes: members.length === 0 ? undefined : members.every(({ spec }) => keepsUnsavedData(spec.storage)),
     members: stateOf(cluster),
-    openArchive: observeOpenArchive(ctx, { namespace, name }),
+    ...observeClosing(ctx, { namespace, name }),
     snapshot:
       snapshot === undefined
         ? undefined
@@ -140,19 +141,26 @@ export const createPermanentSnapshot = async (
   }
 };
 
-/** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
-export const reconcileLastSnapshot = async (
+/** An unfinished one would otherwise be taken from the next cluster of this name, and pass for this one's data. */
+const deleteUnfinishedSnapshot = async (
+  { kube, caches }: LastSnapshotContext,
+  { namespace, cluster, uid }: LastSnapshotObserved,
+  signal: AbortSignal,
+): Promise<void> => {
+  const name = lastSnapshotName(cluster, uid);
+  const snapshot = caches.snapshots.get(namespace, name);
+  if (snapshot === undefined || snapshot.status?.phase === 'Complete' || snapshot.status?.phase === 'Failed') return;
+  await kube.delete({ resource: snapshotKind, namespace, name }, { uid: snapshot.metadata.uid, signal });
+};
+
+const execute = async (
   ctx: LastSnapshotContext,
-  namespace: string,
-  name: string,
+  etcdCluster: Stored<EtcdCluster>,
+  observed: LastSnapshotObserved,
+  { step, event }: LastSnapshotDecision,
   signal: AbortSignal,
 ): Promise<number | undefined> => {
-  const etcdCluster = ctx.caches.etcdClusters.get(namespace, name);
-  if (etcdCluster === undefined) {
-    ctx.storeSecrets.forget(clusterKey({ namespace, name }));
-    return undefined;
-  }
-  const { step, event } = planLastSnapshot(await observeEtcdCluster(ctx, etcdCluster, signal));
+  const { namespace, cluster: name } = observed;
   const { uid, finalizers = [] } = etcdCluster.metadata;
   const emitEvent = (): void => {
     if (event === undefined) return;
@@ -171,13 +179,11 @@ export const reconcileLastSnapshot = async (
         await createPermanentSnapshot(ctx, etcdCluster.metadata, step, signal);
       } catch (error) {
         if (!isRejection(error)) throw error;
-        const about = { kind: 'EtcdCluster', name, namespace, uid };
-        ctx.recordEvent(about, { ...rejectedEvent(namespace, name, error.message), action: 'Delete' });
-        return BLOCKED_RECHECK_MS;
+        return execute(ctx, etcdCluster, observed, planAfterRejection(observed, error.message), signal);
       }
       emitEvent();
       return CONFLICT_RETRY_MS;
-    case 'CloseArchive': {
+    case 'RequestBlock': {
       const annotations = { [ANNOTATIONS.closeArchive]: new Date(ctx.clock.now()).toISOString() };
       const ref = { resource: resources.etcdquorums, namespace, name };
       await tryWrite(ctx.kube.mergePatch(ref, { metadata: { annotations } }, { signal, fieldManager: FIELD_MANAGER }));
@@ -189,7 +195,24 @@ export const reconcileLastSnapshot = async (
       const next = step.do === 'Hold' ? [...others, LAST_SNAPSHOT_FINALIZER] : others;
       if (!(await tryWrite(setFinalizers(ctx, etcdCluster, next, signal)))) return CONFLICT_RETRY_MS;
       emitEvent();
+      if (step.do === 'Release') await deleteUnfinishedSnapshot(ctx, observed, signal);
       return undefined;
     }
   }
+};
+
+/** Returns the requeue delay in milliseconds, or undefined if no requeue is needed. */
+export const reconcileLastSnapshot = async (
+  ctx: LastSnapshotContext,
+  namespace: string,
+  name: string,
+  signal: AbortSignal,
+): Promise<number | undefined> => {
+  const etcdCluster = ctx.caches.etcdClusters.get(namespace, name);
+  if (etcdCluster === undefined) {
+    ctx.storeSecrets.forget(clusterKey({ namespace, name }));
+    return undefined;
+  }
+  const observed = await observeEtcdCluster(ctx, etcdCluster, signal);
+  return execute(ctx, etcdCluster, observed, planLastSnapshot(observed), signal);
 };

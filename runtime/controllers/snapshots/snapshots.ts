@@ -3,7 +3,7 @@
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdSnapshot, EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { ANNOTATIONS, addressURL, clientURL, inUseSecretName, LABELS } from '../../../api/names.ts';
+import { ANNOTATIONS, addressURL, clientURL, inUseSecretName, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
@@ -50,10 +50,12 @@ import { type LastSnapshotContext, syncStoreSecrets } from './store-secrets.ts';
 
 const SNAPSHOT_CONTAINERS: OwnContainers = { init: [], main: 'snapshot' };
 
+/** @param snapshot the name of the EtcdSnapshot that is to be taken, if any */
 export const observedCluster = (
   { caches, secrets }: SnapshotContext,
   namespace: string,
   name: string,
+  snapshot?: string,
 ): ObservedCluster | undefined => {
   const quorum = caches.quorums.get(namespace, name);
   if (quorum === undefined) return undefined;
@@ -61,9 +63,16 @@ export const observedCluster = (
   const tls = pending.includes('Client') ? undefined : quorum.spec.tls;
   const rootSecret = rootSecretName(secrets, { namespace, name }, quorum);
   const uid = quorum.metadata.ownerReferences?.find(({ kind }) => kind === 'EtcdCluster')?.uid;
+  const clusterUID = uid ?? quorum.metadata.uid;
+  const closeRequested = quorum.metadata.annotations?.[ANNOTATIONS.closeArchive] !== undefined;
+  const isBlocked = closeRequested && quorum.status?.writesBlockedAt !== undefined;
+  const final = (isBlocked && snapshot === lastSnapshotName(name, clusterUID)) || undefined;
+  // A member that blocks writes is not ready.
+  const isSource = (pod: Stored<Pod>): boolean =>
+    final ? pod.metadata.labels?.[LABELS.role] === ROLE_VOTER : isServing(pod);
   const serving = caches.pods
     .byIndex(clusterKey({ namespace, name }))
-    .filter((pod) => isServing(pod) && pod.metadata.deletionTimestamp === undefined)
+    .filter((pod) => isSource(pod) && pod.metadata.deletionTimestamp === undefined)
     .map(({ metadata }) => ({
       member: metadata.labels?.[LABELS.member] ?? metadata.name,
       url: clientURL(name, namespace, metadata.name, tls?.client === undefined ? 'http' : 'https'),
@@ -71,11 +80,12 @@ export const observedCluster = (
     .toSorted((a, b) => (a.member < b.member ? -1 : 1));
   const { oldMembers = [], snapshotFrom = [] } = quorum.status?.takingOver ?? {};
   return {
-    clusterUID: uid ?? quorum.metadata.uid,
+    clusterUID,
     clusterID: quorum.status?.clusterID,
     paused: quorum.spec.replicas === 0,
     deleting: quorum.metadata.deletionTimestamp !== undefined,
-    closeRequested: quorum.metadata.annotations?.[ANNOTATIONS.closeArchive] !== undefined,
+    closeRequested,
+    final,
     ancestry: ancestryOf(quorum.status),
     sources: serving.length === 0 && oldMembers.length > 0 ? snapshotFrom : serving,
     access: {
@@ -138,7 +148,7 @@ const observeSnapshot = async (
     spec,
     status: status ?? {},
     original: originalOf(snapshot),
-    cluster: observedCluster(ctx, namespace, spec.clusterRef.name),
+    cluster: observedCluster(ctx, namespace, spec.clusterRef.name, metadata.name),
     job: observation?.job,
     progress: observation?.agent === undefined ? undefined : await ctx.askProgress(observation.agent, signal),
     agentImage: ctx.agentImage,
@@ -228,6 +238,7 @@ export const reconcileSnapshot = async (
     destination: step.destination,
     storeSecrets: copy === 'rejected' ? undefined : copy,
     sources: step.sources,
+    final: observed.cluster?.final,
     clusterID: step.clusterID,
     clusterUID: step.clusterUID,
     ancestry: observed.cluster?.ancestry,

@@ -4,7 +4,6 @@ import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshotSpec } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { IN_USE_TYPE, inUseSecretName, LAST_SNAPSHOT_FINALIZER } from '../../../api/names.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
-import { losesData } from '../../core/snapshots/last-snapshot.ts';
 import {
   copiedData,
   neededEntries,
@@ -56,11 +55,10 @@ export const syncStoreSecrets = async (
     secrets.forget(key);
     return undefined;
   }
-  const members = caches.members.byIndex(key);
   const quorumUID = caches.quorums.get(namespace, cluster.name)?.metadata.uid;
-  if (members.length === 0 || quorumUID === undefined) return undefined;
+  if (caches.members.byIndex(key).length === 0 || quorumUID === undefined) return undefined;
 
-  const needed = members.some(({ spec }) => losesData(spec.storage)) ? entriesToCopy(ctx, etcdCluster) : [];
+  const needed = entriesToCopy(ctx, etcdCluster);
   const name = inUseSecretName(cluster.name, 'store');
   const views = await secrets.follow(key, namespace, [name, ...new Set(needed.map(({ secret }) => secret))]);
   const view = views.get(name);

@@ -330,6 +330,8 @@ export type ObservedMember = {
   readonly hasFinalizer: boolean;
   /** UID of the first EtcdCluster that it belonged to. From its status, or from the annotation set with the finalizer. */
   readonly firstClusterUID: string | undefined;
+  /** The snapshot that was stored after writes were blocked for the deletion of the EtcdCluster that controls it. */
+  readonly finalSnapshot?: { readonly uri: string; readonly clusterID: string };
   /** The request annotations that are set. */
   readonly requests: readonly MemberRequest[];
   /** Name of its Pod in `spec.resourceRefs`, which the controller writes before creating the Pod. */

@@ -25,6 +25,8 @@ export type ObjectName = { readonly name: string; readonly uid: string };
 export type Retention = {
   /** When it expires. Undefined if it is kept until the user deletes it. */
   readonly until: Instant | undefined;
+  /** The URI of a snapshot that has all of its data. */
+  readonly finalSnapshot?: string | undefined;
   /** Set if the cluster can resume from this volume. */
   readonly of: RetainedMember | undefined;
 };

@@ -2,12 +2,12 @@
 
 import { LABELS } from '../../../api/names.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
-import { parseAgeMs } from '../../../api/util/age.ts';
 import { wait } from '../cluster/hold.ts';
 import type { ObservedMember, ObservedVolume } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName, Retention, Step } from '../cluster/steps.ts';
+import { retentionFor } from '../cluster/volume-retention.ts';
 import { allPods } from '../pods/member-predicates.ts';
 import { isAbandoned } from '../repair/lost-nodes.ts';
 
@@ -59,15 +59,17 @@ const retainedMemberOn = (s: ClusterState, slot: Slot, volume: ObservedVolume): 
 
 /** How the volume outlives the cluster. Undefined if it is deleted with it. */
 const retentionOf = (s: ClusterState, slot: Slot, volume: ObservedVolume): Retention | undefined => {
-  const { retention, retainFor } = slot.member.spec.storage;
+  const { spec, finalSnapshot } = slot.member;
+  const { namespaceTerminating, now } = s.observed;
   const of = retainedMemberOn(s, slot, volume);
-  if (retention === 'Retain') return { until: undefined, of };
-  const retainMs = parseAgeMs(retainFor) ?? 0;
-  const { namespaceTerminating } = s.observed;
-  // Kubernetes deletes the volumes of a terminating namespace regardless.
-  if (retainMs === 0 || (namespaceTerminating.known && namespaceTerminating.value)) return undefined;
   // A volume of a former cluster may hold the only copy of some data. Other volumes without a member hold none.
-  return of !== undefined || slot.lostVolumes.includes(volume) ? { until: s.observed.now + retainMs, of } : undefined;
+  const hasData = of !== undefined || slot.lostVolumes.includes(volume);
+  // Kubernetes deletes the volumes of a terminating namespace regardless.
+  const isDoomed = namespaceTerminating.known && namespaceTerminating.value;
+  if (spec.storage.retention !== 'Retain' && (!hasData || isDoomed)) return undefined;
+  const uri = finalSnapshot?.clusterID === volume.clusterID ? finalSnapshot?.uri : undefined;
+  const retention = retentionFor(spec.storage, now, uri);
+  return retention && { ...retention, of };
 };
 
 const teardown = (s: ClusterState, slots: readonly Slot[], why: string): Step => {

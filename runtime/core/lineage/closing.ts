@@ -2,7 +2,8 @@
  * Closes the archive of a cluster that is being paused or deleted, so that a successor can prove that it has every
  * acknowledged write. The controller blocks writes in etcd, the archiver sees that and records the final revision, and
  * only then do the members stop. The block is stored with the data, and is lifted once the archive is open again.
- * etcd 3.5 has no block that is safe, so its archive stays open.
+ * etcd 3.5 has no block that is safe, so its archive stays open. A deletion uses the same block for its last snapshot,
+ * with or without an archive.
  */
 
 import type { ArchiveStatus } from '../../../api/backup/archive.ts';
@@ -43,12 +44,18 @@ export const closeArchive: Rule = {
     const { archive, now } = s.observed;
     const pods = podsToPause(s);
     const reason = pods.length > 0 ? 'Paused' : isDeleting(s) ? 'Deleting' : undefined;
-    if (reason === undefined || archive?.status === undefined) return undefined;
-    const { uri, finalRevision } = archive.status;
     const { writesBlockedAt } = s.quorum.status;
     const blocked = blockedRevisions(s);
-    if (finalRevision !== undefined && blocked.includes(finalRevision)) return undefined;
     const canBlock = allIsolateAlarms(s);
+    if (reason === 'Deleting') {
+      // The finalizer waits for the snapshot and for the archive; see snapshots/last-snapshot.ts.
+      return canBlock && (writesBlockedAt === undefined || blocked.length === 0)
+        ? { do: 'BlockWrites', reason }
+        : undefined;
+    }
+    if (reason === undefined || archive?.status === undefined) return undefined;
+    const { uri, finalRevision } = archive.status;
+    if (finalRevision !== undefined && blocked.includes(finalRevision)) return undefined;
     const canClose =
       writesBlockedAt === undefined
         ? isArchiving(archive.status, s.clusterID)
@@ -59,9 +66,7 @@ export const closeArchive: Rule = {
         : wait(reason, `waiting for the archiver to close ${uri}`, STARTING_RECHECK_MS);
     }
     const outcome = canBlock ? 'could not be closed and may lack the last writes' : STAYS_OPEN;
-    return pods.length > 0
-      ? { do: 'DeletePods', pods, reason: 'ArchiveOpen', why: `replicas is 0, but ${uri} ${outcome}` }
-      : undefined;
+    return { do: 'DeletePods', pods, reason: 'ArchiveOpen', why: `replicas is 0, but ${uri} ${outcome}` };
   },
 };
 

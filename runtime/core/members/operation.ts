@@ -249,7 +249,7 @@ const continueRemoval = (
   // may never finish terminating.
   const pods = slot === undefined ? [] : leftovers(s, slot.member, slot.member.pods);
   const volumes = slot === undefined ? [] : leftovers(s, slot.member, slot.member.volumes);
-  const keepForInspection = isWorthKeeping(operation.cause) && slot?.member.spec.storage.retention === 'Retain';
+  const keepForInspection = slot !== undefined && isWorthKeeping(operation.cause, slot.member.spec.storage);
   // Rejected data may belong to another cluster, so the volume is kept unless the user deletes the EtcdMember.
   const keep = keepForInspection || (slot !== undefined && !slot.member.deleting && refusalOf(slot) !== undefined);
   if (keep && pods.length + volumes.length > 0) {

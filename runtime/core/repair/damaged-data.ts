@@ -6,9 +6,11 @@
  * This also applies to a volume that appears empty. etcd reports the same error if only the write-ahead log is lost,
  * and without a quorum of the others, the intact database may be the last copy.
  */
+import type { EtcdMemberStorage } from '../../../api/generated/etcdmember.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import type { Replacement } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
+import { keepsUnsavedData } from '../cluster/volume-retention.ts';
 import { isCrashLooping } from '../pods/crash-loop.ts';
 import type { ExitCause } from '../pods/exit-causes.ts';
 import { classifyLastExit, exitReasons } from '../pods/exit-reasons.ts';
@@ -58,9 +60,14 @@ export const isDamagedLearner = (slot: Slot): boolean =>
   slot.entry.value.name !== '' &&
   reportedDamage(slot) !== undefined;
 
-/** Whether the user may want to inspect the volume or salvage data from it. */
-export const isWorthKeeping = (cause: string | undefined): boolean =>
-  cause === 'VolumeEmpty' || cause === 'DataCorrupt' || cause === 'DataDiffers';
+/**
+ * Whether the volume of a replaced member is kept. Data that differs from the majority's may be the only correct copy,
+ * because new members copy a damaged leader. A volume on which etcd cannot start is kept only on request.
+ */
+export const isWorthKeeping = (cause: string | undefined, storage: EtcdMemberStorage): boolean =>
+  cause === 'DataDiffers'
+    ? keepsUnsavedData(storage)
+    : (cause === 'VolumeEmpty' || cause === 'DataCorrupt') && storage.retention === 'Retain';
 
 export const damagedVoters = (s: ClusterState): readonly Replacement[] =>
   s.occupied.flatMap((slot) => {

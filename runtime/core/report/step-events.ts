@@ -20,10 +20,11 @@ const volumesRetainedEvent = ({ volumes }: StepOf<'Teardown'>): StepEvent | unde
   const [first] = volumes.flatMap(({ retain }) => (retain?.of === undefined ? [] : [retain]));
   if (first === undefined) return undefined;
   const end = first.until === undefined ? 'until you delete them' : `until ${new Date(first.until).toISOString()}`;
+  const copy = first.finalSnapshot === undefined ? 'No snapshot is known to have' : `${first.finalSnapshot} has`;
   return {
     type: 'Normal',
     reason: 'VolumesRetained',
-    message: `the EtcdCluster was deleted, and its volumes are retained ${end}. Apply the same EtcdCluster again to get its data back. To delete the data now, delete the PersistentVolumeClaims with the label ${LABELS.retained}`,
+    message: `the EtcdCluster was deleted, and its volumes are retained ${end}. ${copy} all of their data. Apply the same EtcdCluster again to get its data back. To delete the data now, delete the PersistentVolumeClaims with the label ${LABELS.retained}`,
   };
 };
 
@@ -273,9 +274,11 @@ export const blockWrites: EventBuilder<'BlockWrites'> = (step) => ({
   type: 'Normal',
   reason: step.reason,
   message:
-    step.uri === undefined
-      ? 'blocking writes, because the backups have newer data than the volumes'
-      : `blocking writes, so that ${step.uri} can be closed at the final revision`,
+    step.reason === 'Deleting'
+      ? 'blocking writes, so that the backups get the final data'
+      : step.uri === undefined
+        ? 'blocking writes, because the backups have newer data than the volumes'
+        : `blocking writes, so that ${step.uri} can be closed at the final revision`,
 });
 
 export const unblockWrites: EventBuilder<'UnblockWrites'> = (step) =>

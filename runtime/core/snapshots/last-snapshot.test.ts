@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { ANNOTATIONS } from '../../../api/names.ts';
-import { type LastSnapshotObserved, losesData, planLastSnapshot } from './last-snapshot.ts';
+import { type LastSnapshotObserved, planAfterRejection, planLastSnapshot } from './last-snapshot.ts';
 
 const BEGUN = Date.parse('2026-11-30T12:00:00Z');
 const MINUTE = 60_000;
@@ -18,7 +18,8 @@ const observed = (change: Partial<LastSnapshotObserved> = {}): LastSnapshotObser
   declined: false,
   namespaceTerminating: false,
   destination,
-  losesData: true,
+  keepsVolumes: false,
+  block: undefined,
   members: 'formed',
   snapshot: undefined,
   ...change,
@@ -38,21 +39,12 @@ const eventOf = (change: Partial<LastSnapshotObserved>) => planLastSnapshot(obse
 describe('a running cluster', () => {
   const running = { deletion: undefined, held: false } as const;
 
-  test('gets the finalizer if it has backups and its data would be deleted with the EtcdCluster', () => {
+  test('gets the finalizer if it has backups, even if its volumes are retained', () => {
     assert.equal(stepOf(running), 'Hold');
     assert.equal(stepOf({ ...running, held: true }), 'Nothing');
-    assert.equal(stepOf({ ...running, losesData: false }), 'Nothing');
+    assert.equal(stepOf({ ...running, keepsVolumes: true }), 'Hold');
     assert.equal(stepOf({ ...running, destination: undefined }), 'Nothing');
     assert.equal(stepOf({ ...running, members: 'unformed' }), 'Nothing');
-  });
-
-  test('loses its data if it is in memory or no volume is retained', () => {
-    assert.equal(losesData({ medium: 'Memory', retention: 'Delete' }), true);
-    assert.equal(losesData({ medium: 'Memory', retention: 'Retain' }), true);
-    assert.equal(losesData({ medium: '', retention: 'Delete' }), true);
-    assert.equal(losesData({ medium: '', retention: 'Delete', retainFor: '0h' }), true);
-    assert.equal(losesData({ medium: '', retention: 'Delete', retainFor: '3d' }), false);
-    assert.equal(losesData({ medium: '', retention: 'Retain' }), false);
   });
 });
 
@@ -71,6 +63,37 @@ describe('a deleted cluster', () => {
     assert.equal(eventOf({ snapshot: stored })?.reason, 'LastSnapshotTaken');
   });
 
+  test('blocks writes before the snapshot, and takes it anyway if they are not blocked within a minute', () => {
+    const block = (requestedAt: number | undefined, isInEffect: boolean) => ({ block: { requestedAt, isInEffect } });
+    assert.equal(stepOf(block(undefined, false)), 'RequestBlock');
+    assert.equal(stepOf(block(BEGUN, false)), 'Wait');
+    assert.equal(stepOf(block(BEGUN, true)), 'Begin');
+    assert.equal(stepOf({ ...block(BEGUN, false), now: BEGUN + MINUTE }), 'Begin');
+  });
+
+  test('says that the snapshot has every write only if it is final', () => {
+    assert.match(eventOf({ snapshot: stored })?.message ?? '', /perhaps not the last writes/);
+    const final = { ...stored, status: { ...stored.status, final: true } };
+    assert.match(eventOf({ snapshot: final })?.message ?? '', /contains every write/);
+  });
+
+  test('does not wait for a broken store or for quorum if its volumes are kept', () => {
+    const at = (minutes: number, change: Partial<LastSnapshotObserved>) =>
+      stepOf({ keepsVolumes: true, now: BEGUN + minutes * MINUTE, ...change });
+    const waiting = snapshot('Pending', 'NoSnapshotSource', 'no member of EtcdCluster demo serves');
+    const retrying = { ...copying, status: { ...copying.status, retrying: true } };
+    assert.equal(at(0, { snapshot: refused }), 'Release');
+    assert.match(eventOf({ keepsVolumes: true, snapshot: refused })?.message ?? '', /keeping their volumes: .*403/);
+    assert.deepEqual([at(1, { snapshot: waiting }), at(2, { snapshot: waiting })], ['Wait', 'Release']);
+    assert.deepEqual([at(1, { snapshot: retrying }), at(2, { snapshot: retrying })], ['Wait', 'Release']);
+    assert.equal(at(59, { snapshot: copying }), 'Wait');
+  });
+
+  test('waits for an API server that rejects the snapshot only if its data would be lost', () => {
+    assert.equal(planAfterRejection(observed(), 'exceeded quota').step.do, 'Wait');
+    assert.equal(planAfterRejection(observed({ keepsVolumes: true }), 'exceeded quota').step.do, 'Release');
+  });
+
   test('does not start another snapshot once the finalizer is removed', () => {
     assert.equal(stepOf({ held: false }), 'Nothing');
   });
@@ -78,7 +101,7 @@ describe('a deleted cluster', () => {
   test('is released immediately if the user skips the snapshot or there is nothing to save', () => {
     for (const change of [
       { declined: true },
-      { losesData: false },
+      { keepsVolumes: undefined },
       { members: 'unformed' },
       { deletion: 'orphan' },
       { namespaceTerminating: true },
@@ -91,7 +114,7 @@ describe('a deleted cluster', () => {
     const foreground = {
       deletion: 'foreground',
       destination: undefined,
-      losesData: undefined,
+      keepsVolumes: undefined,
       members: 'unformed',
     } as const;
     assert.equal(stepOf(foreground), 'Release');
@@ -128,35 +151,34 @@ describe('a deleted cluster', () => {
 });
 
 describe('a cluster with an open archive', () => {
-  const open = (closeRequestedAt?: number) => ({
-    openArchive: { uri: 's3://b/demo_archive', canBlockWrites: true, closeRequestedAt },
-  });
-  const retained = { losesData: false };
-
-  test('gets the finalizer although its volumes are retained', () => {
-    assert.equal(stepOf({ ...open(), ...retained, deletion: undefined, held: false }), 'Hold');
+  const open = (requestedAt?: number) => ({
+    openArchive: 's3://b/demo_archive',
+    block: { requestedAt, isInEffect: requestedAt !== undefined },
   });
 
-  test('closes it after the last snapshot, and is deleted once it is closed', () => {
-    assert.equal(stepOf({ ...open(), snapshot: copying }), 'Wait');
-    assert.equal(stepOf({ ...open(), snapshot: stored }), 'CloseArchive');
-    assert.equal(stepOf({ ...open(), ...retained }), 'CloseArchive');
-    assert.equal(stepOf({ ...open(BEGUN), ...retained }), 'Wait');
-    assert.equal(stepOf(retained), 'Release');
+  test('gets the finalizer and closes the archive even if its schedule is not part of the EtcdCluster', () => {
+    assert.equal(stepOf({ ...open(), destination: undefined, deletion: undefined, held: false }), 'Hold');
+    assert.equal(stepOf({ ...open(), destination: undefined }), 'RequestBlock');
+  });
+
+  test('is deleted once the snapshot is stored and the archive is closed', () => {
+    assert.equal(stepOf({ ...open(BEGUN), snapshot: stored }), 'Wait');
+    assert.equal(stepOf({ ...open(BEGUN), snapshot: stored, openArchive: undefined }), 'Release');
   });
 
   test('is deleted with a warning if it is not closed in time', () => {
-    const late = { ...open(BEGUN), ...retained, now: BEGUN + 5 * MINUTE };
+    const late = { ...open(BEGUN), snapshot: stored, now: BEGUN + 15 * MINUTE };
     assert.deepEqual([stepOf(late), eventOf(late)?.reason], ['Release', 'ArchiveOpen']);
+    assert.equal(eventOf({ ...late, snapshot: refused })?.reason, 'LastSnapshotMissing');
   });
 
   test('is deleted at once, with a warning, if its etcd cannot block writes safely', () => {
-    const old = { openArchive: { ...open().openArchive, canBlockWrites: false }, ...retained };
+    const old = { ...open(), block: undefined, snapshot: stored };
     assert.deepEqual([stepOf(old), eventOf(old)?.reason], ['Release', 'ArchiveOpen']);
     assert.match(eventOf(old)?.message ?? '', /stays open .* etcd 3.5/);
   });
 
   test('does not hold up the deletion of its namespace', () => {
-    assert.equal(stepOf({ ...open(), ...retained, namespaceTerminating: true }), 'Release');
+    assert.equal(stepOf({ ...open(), namespaceTerminating: true }), 'Release');
   });
 });

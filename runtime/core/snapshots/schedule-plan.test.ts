@@ -104,6 +104,14 @@ describe('a schedule', () => {
     assert.equal(stepOf({ spec: { ...observed().spec, startingDeadlineSeconds: 60 } }), 'Wait');
   });
 
+  test('catches up on a missed run however late, unless the spec sets a deadline', () => {
+    const [last, day] = [at('12:00:00'), 86_400_000];
+    const { step } = planSchedule(
+      observed({ now: last + day - 1, times: { last, before: last - day, next: last + day } }),
+    );
+    assert.deepEqual(step, { do: 'Begin', name: `nightly-${last / 1_000}`, due: last, prove: false });
+  });
+
   test('starts no snapshot while another is running, unless concurrencyPolicy allows it', () => {
     const running = [snapshot('nightly-1', 'Started', '11:00:00')];
     assert.equal(stepOf({ snapshots: running }), 'Wait');

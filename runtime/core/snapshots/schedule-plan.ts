@@ -91,7 +91,6 @@ export type ScheduleDecision = {
   readonly status: EtcdSnapshotScheduleStatus | undefined;
 };
 
-const STARTING_DEADLINE_SECONDS = 3_600;
 /** How many failed EtcdSnapshots are kept, for inspection and to count the failures. */
 const FAILURES_KEPT = RETRY_MINUTES.length;
 const BUSY_MS = 10_000;
@@ -207,7 +206,7 @@ const dueNow = (observed: ScheduleObserved): Instant | undefined => {
   // Take the first snapshot immediately, so that a new cluster has a backup before its first scheduled run. It stays
   // due until the status records it.
   if (begun === undefined) return observed.createdAt;
-  const deadlineMs = (spec.startingDeadlineSeconds ?? STARTING_DEADLINE_SECONDS) * 1_000;
+  const deadlineMs = (spec.startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1_000;
   if (last !== undefined && last > begun && now - last <= deadlineMs) return last;
   const [latest] = snapshots.toSorted(laterFirst);
   const extra = latest !== undefined && isObsolete(observed, latest) ? latest.createdAt + 1_000 : undefined;
@@ -574,7 +573,7 @@ export const planSchedule = (observed: ScheduleObserved): ScheduleDecision => {
   // An earlier reconcile created this snapshot but failed to record it.
   if ([...snapshots, ...copies].some((snapshot) => snapshot.name === name))
     return { step: idle.step, status: buildStatus(observed, due, name) };
-  // The cluster is not serving. The snapshot stays due until the starting deadline has passed.
+  // The cluster is not serving. The snapshot stays due, so it is taken once the cluster is back.
   if (observed.cluster === 'silent') return { ...idle, step: { do: 'Wait', recheckMs: BUSY_MS } };
   const busy = snapshots.some((snapshot) => isRunning(snapshot) && !needsReplacement(snapshot));
   if (observed.rejection !== undefined || (busy && spec.concurrencyPolicy !== 'Allow'))

@@ -44,6 +44,8 @@ export type SnapshotRequest = {
     readonly clusterID: string;
   };
   readonly members: readonly ObservedSource[];
+  /** Set if writes are blocked for the cluster's deletion. The agent then reads only a member that blocks them. */
+  readonly final?: true;
   readonly destination: StoreLocation;
   /** The schedule that requested this snapshot, with its retention rules. */
   readonly schedule?: { readonly name: string; readonly retention: EtcdSnapshotScheduleSpec['retention'] } & Pick<
@@ -65,6 +67,7 @@ export type SnapshotJobOptions = {
   /** Replaces the Secrets that the destination refers to. */
   readonly storeSecrets?: StoreSecretsCopy | undefined;
   readonly sources: readonly ObservedSource[];
+  readonly final?: true | undefined;
   readonly clusterID: string;
   readonly clusterUID: string;
   readonly ancestry?: Ancestry | undefined;
@@ -90,7 +93,7 @@ export const snapshotJob = (options: SnapshotJobOptions): Job => {
     },
     members: options.sources,
     destination: options.destination,
-    ...omitUndefined({ schedule: options.schedule }),
+    ...omitUndefined({ schedule: options.schedule, final: options.final }),
   };
   const { rootSecret, ...certificates } = options.access;
   const env: EnvVar[] = [

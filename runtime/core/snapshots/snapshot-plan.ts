@@ -71,8 +71,10 @@ export type ObservedCluster = {
   readonly clusterID: string | undefined;
   readonly paused: boolean;
   readonly deleting: boolean;
-  /** Whether its deletion is waiting for the archive to be closed. */
+  /** Whether its deletion has asked for writes to be blocked. */
   readonly closeRequested?: boolean;
+  /** Set once they are blocked, if the snapshot is the last one of this cluster. */
+  readonly final?: true | undefined;
   readonly ancestry?: Ancestry;
   /** The members that are currently open to clients. */
   readonly sources: readonly ObservedSource[];
@@ -219,7 +221,7 @@ const complete = (
         memberID: manifest.memberID,
         completionTime: manifest.takenAt,
         duration: seconds(ended - began),
-        ...omitUndefined({ retention, otherHistory, agentImage: observed.agentImage }),
+        ...omitUndefined({ final: manifest.final, retention, otherHistory, agentImage: observed.agentImage }),
         ...(observed.spec.destination.pvc === undefined ? omitUndefined({ storeProxy: observed.storeProxy }) : {}),
       },
     ),

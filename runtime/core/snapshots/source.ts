@@ -20,13 +20,16 @@ const rejectionReason = (
   status: EtcdMemberStatus,
   clusterID: string,
   corruptMembers: readonly string[],
+  final: boolean,
 ): string | undefined => {
   if (status.clusterId !== clusterID) return `it serves cluster ${status.clusterId}, not ${clusterID}`;
   if (status.isLearner) return 'it is a learner, so it may lack the latest writes';
   if (status.leaderId === undefined) return 'it has no leader, so it may lack the latest writes';
   if (corruptMembers.includes(status.memberId)) return "its data differs from the other members'";
-  // The snapshot would contain the alarm, and whoever restores it with etcdutl could not write.
-  if (status.writesBlocked === true) return 'it rejects writes, because the cluster is stopping or resuming';
+  // A member that has applied the block has applied every write before it.
+  if (final && status.writesBlocked !== true) return 'it has not blocked writes, so it may lack the last ones';
+  // Any other snapshot would contain the alarm without saying so, and the restored cluster would reject writes.
+  if (!final && status.writesBlocked === true) return 'it rejects writes, because the cluster is stopping or resuming';
   const corrupt = status.errors.find((error) => error.includes('CORRUPT'));
   return corrupt === undefined ? undefined : `it reports ${corrupt}`;
 };
@@ -34,16 +37,18 @@ const rejectionReason = (
 /**
  * Puts the follower with the highest applied index first and the leader last, because reading the whole database slows
  * a member down. Members that may lack writes or have a CORRUPT alarm are left out.
+ * @param final whether the snapshot must have the data at which writes were blocked
  */
 export const rankSources = (
   candidates: readonly Candidate[],
   clusterID: string,
   corruptMembers: readonly string[] = [],
+  final = false,
 ): Ranking => {
   const eligible: Source[] = [];
   const rejected: string[] = [];
   for (const { member, status } of candidates) {
-    const why = status.known ? rejectionReason(status.value, clusterID, corruptMembers) : status.why;
+    const why = status.known ? rejectionReason(status.value, clusterID, corruptMembers, final) : status.why;
     if (why === undefined && status.known) eligible.push({ member, status: status.value });
     else rejected.push(`${member}: ${why}`);
   }

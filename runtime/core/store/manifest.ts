@@ -40,6 +40,11 @@ export type SnapshotManifest = {
   readonly confirmedBy?: string;
   /** Number of keys at {@link revision}, in decimal. Absent from older manifests, or if etcd did not provide it. */
   readonly keys?: string;
+  /**
+   * Set if writes were blocked for the cluster's deletion, so that no write can have followed. The database then has the
+   * alarm that blocks them.
+   */
+  readonly final?: true;
   /** RFC 3339. */
   readonly takenAt: string;
 };
@@ -125,6 +130,7 @@ const FIELDS: { readonly [field in keyof Required<SnapshotManifest>]: Check } = 
       (decimal(value.compactRevision) || value.compactRevision === '-1')),
   confirmedBy: (value) => value === undefined || identity(value),
   keys: (value) => value === undefined || decimal(value),
+  final: (value) => value === undefined || value === true,
   takenAt: (value) => typeof value === 'string' && !Number.isNaN(Date.parse(value)),
 };
 

@@ -9,6 +9,7 @@ import { CLUSTER, type Harness } from '../harness.ts';
 import type { Scenario } from '../scenario.ts';
 
 const DAY = 86_400_000;
+const expiring = { storage: { size: '1Gi', retention: 'Delete', retainFor: '3d' } };
 
 const deleteCluster = async (harness: Harness, volumes = 3): Promise<void> => {
   harness.remove(resources.etcdclusters, CLUSTER);
@@ -188,8 +189,8 @@ export const undeleteScenarios: readonly Scenario[] = [
     skipCrashes: true,
   },
   {
-    name: 'deletes the volumes of a deleted cluster after three days, and not before',
-    setup: bootstrappedWith(),
+    name: 'deletes the volumes of a deleted cluster with retention Delete after retainFor, and not before',
+    setup: bootstrappedWith(expiring),
     run: async (harness) => {
       await deleteCluster(harness);
       await harness.advance(3 * DAY - 60_000);
@@ -200,7 +201,7 @@ export const undeleteScenarios: readonly Scenario[] = [
   },
   {
     name: "repairs a new cluster while the deletion of its predecessor's expired volumes is forbidden",
-    setup: bootstrappedWith({ replicas: 1, storage: { size: '1Gi' } }),
+    setup: bootstrappedWith({ replicas: 1, ...expiring }),
     run: async (harness) => {
       await withProtectedExpiredVolume(harness);
       assert.match(JSON.stringify(harness.quorum?.status?.conditions), /volumes are protected/);
@@ -214,7 +215,7 @@ export const undeleteScenarios: readonly Scenario[] = [
   },
   {
     name: 'still reports quorum loss while the deletion of expired volumes is forbidden, and deletes them later',
-    setup: bootstrappedWith({ replicas: 1, storage: { size: '1Gi' } }),
+    setup: bootstrappedWith({ replicas: 1, ...expiring }),
     run: async (harness) => {
       const allow = await withProtectedExpiredVolume(harness);
       for (const ordinal of [0, 1]) harness.remove(resources.pods, harness.podOf(ordinal).metadata.name);

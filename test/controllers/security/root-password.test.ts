@@ -66,13 +66,16 @@ describe('the root password of retained volumes', () => {
 
   it(
     'is deleted when they expire',
-    withAuth(async (harness) => {
-      await uninstall(harness);
-      await harness.advance(3 * DAY - 60_000);
-      assert.ok(storedPasswords(harness));
-      await harness.advance(120_000);
-      assert.deepEqual([harness.volumes, storedPasswords(harness)], [[], undefined]);
-    }),
+    withAuth(
+      async (harness) => {
+        await uninstall(harness);
+        await harness.advance(3 * DAY - 60_000);
+        assert.ok(storedPasswords(harness));
+        await harness.advance(120_000);
+        assert.deepEqual([harness.volumes, storedPasswords(harness)], [[], undefined]);
+      },
+      { storage: { size: '1Gi', retention: 'Delete', retainFor: '3d' } },
+    ),
   );
 
   it(

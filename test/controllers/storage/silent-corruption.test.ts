@@ -1,6 +1,7 @@
 /** The periodic comparison of hashes with its default intervals, from the damage to the end of the repair. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { LABELS } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { assertCanary, withCluster } from '../canary.ts';
 import type { Harness } from '../harness.ts';
@@ -35,6 +36,12 @@ const assertRepaired = async (harness: Harness, damaged: string): Promise<void> 
   await harness.settled();
   await harness.advance(300_000);
   await assertCanary(harness);
+  const kept = harness.get(resources.persistentvolumeclaims, damaged)?.metadata.labels ?? {};
+  assert.deepEqual(
+    [kept[LABELS.retained], kept[LABELS.retainedUntil]],
+    ['demo', undefined],
+    'it may be the correct copy',
+  );
   assert.ok(others.every((name) => podNames(harness).includes(name)));
   assert.deepEqual(
     harness.members.flatMap(({ status }) => status?.dataDifference ?? []),

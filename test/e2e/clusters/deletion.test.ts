@@ -155,7 +155,9 @@ describe('a deleted EtcdCluster', () => {
   test(
     'labels its retained volumes with an expiry time that the user can change',
     inNamespace('until', async (ns) => {
-      await ns.apply(etcdCluster('demo', { replicas: 1, storage: { size: '1Gi', retainFor: '2h' } }));
+      await ns.apply(
+        etcdCluster('demo', { replicas: 1, storage: { size: '1Gi', retention: 'Delete', retainFor: '2h' } }),
+      );
       await ready(ns, 'demo');
       const volumes = uidsOf(await volumesOf(ns, 'demo'));
       await remove(ns, 'demo', 'background');
