@@ -13,5 +13,3 @@ spec:
   storage:
     size: 2Gi
     replaceVolumes: true
-  # Moves a member if the loss of one node or zone would cost the quorum.
-  rebalance: true

@@ -374,7 +374,9 @@ describe('members', () => {
   test('members spread over nodes and zones if possible, unless the user sets constraints of the same kind', () => {
     const affinity = { nodeAffinity: {} };
     const one = pod(compose(request('Members', { spec: { affinity } })));
-    assert.deepEqual(one.affinity, affinity);
+    assert.deepEqual(one.affinity, { ...pod(compose(request('Members'))).affinity, ...affinity });
+    const together = { podAntiAffinity: {} };
+    assert.deepEqual(pod(compose(request('Members', { spec: { affinity: together } }))).affinity, together);
     assert.equal(one.topologySpreadConstraints?.[0]?.whenUnsatisfiable, 'ScheduleAnyway');
     const other = pod(compose(request('Members', { spec: { topologySpreadConstraints: [] } })));
     assert.deepEqual(other.topologySpreadConstraints, []);

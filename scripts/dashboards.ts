@@ -52,7 +52,8 @@ const fleet: Dashboard = {
     },
     {
       title: 'Clusters that depend on one node or zone',
-      description: 'Losing that node or zone would cost the quorum. Move a member, or set spec.rebalance.',
+      description:
+        'Losing that node or zone would cost the quorum. The operator moves a member once another node can take it.',
       unit: 'short',
       queries: { '{{reason}}': clustersWith('PlacementHealthy', 'False') },
     },

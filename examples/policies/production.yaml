@@ -16,7 +16,6 @@ spec:
     auth: {enabled: true}
     options: {autoCompactionRetention: 1h}
     defragmentation: {schedule: "0 4 * * *"}
-    rebalance: true
     networkPolicy: {}
     backup:
       continuous: {}

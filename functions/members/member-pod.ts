@@ -99,7 +99,7 @@ const podSpec = (cluster: Cluster, imageRepository: string | undefined, options:
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },
     },
-    affinity: spec.affinity ?? {
+    affinity: {
       podAntiAffinity: {
         preferredDuringSchedulingIgnoredDuringExecution: [
           {
@@ -111,6 +111,7 @@ const podSpec = (cluster: Cluster, imageRepository: string | undefined, options:
           },
         ],
       },
+      ...spec.affinity,
     },
     topologySpreadConstraints: spec.topologySpreadConstraints?.map((constraint) => ({
       // A constraint without a selector has no effect, and the API server accepts it without a warning.

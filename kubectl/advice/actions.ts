@@ -281,7 +281,6 @@ export const moveMember: ActionBuilder = (subject, kubectl) => [
   ...(subject.member === undefined
     ? []
     : [fix('moveMember', 'then move a member', kubectl(`etcd replace ${subject.member}`))]),
-  ...patchSpec('rebalance', 'or have the operator move members', { rebalance: true })(subject, kubectl),
 ];
 
 export const listSnapshots: ActionBuilder = ({ cluster }, kubectl) => [

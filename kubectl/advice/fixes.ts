@@ -75,7 +75,6 @@ export const FIXES = {
   deleteNode: always("This discards the member's volume, and cannot be undone."),
   cordonNode: always('No new Pod of any workload starts there until you uncordon it.'),
   moveMember: harmless,
-  rebalance: harmless,
   replaceMember: always('This deletes the rejected volume.'),
   retryMember: harmless,
   resumeRepairs: harmless,

@@ -226,7 +226,7 @@ export const withoutNext = ({ next: _, ...end }: StepOf<'EndOperation'>): Step =
 /** The step to execute instead of one whose successors were rejected. */
 export const stepAfterRefusal = (s: ClusterState, step: Step, successors: Successors, refusal: Refusal): Step => {
   const surge = step.do === 'RecordSurge' ? step.records.surge : undefined;
-  if (surge !== undefined && proceedsWithoutStandIn(successors, refusal)) {
+  if (surge !== undefined && (surge.purpose === 'Rebalance' || proceedsWithoutStandIn(successors, refusal))) {
     const records = { surge: withNoRoom(s, surge, refusal.message) };
     return { do: 'RecordSurge', why: `there is no room for one more member: ${refusal.message}`, records };
   }

@@ -98,7 +98,7 @@ test(
       }),
     );
     await ready(ns, 'demo');
-    await edit(ns, 'demo', { affinity: null, rebalance: true });
+    await edit(ns, 'demo', { affinity: null });
     await eventually(
       'each node has one member',
       async () =>

@@ -203,7 +203,7 @@ export const OPERATION: Section<
       on: 'loadBalancer',
     }),
   ],
-  rebalance: row('true, copied along', true, intended('it moves only members whose node could cost the quorum')),
+  rebalance: row('false, left in', false, intended('it asks the operator to do less')),
   slowMembers: row('Ignore, left in', 'Ignore', intended('it asks the operator to do less')),
   suspend: row('true, left in', true, intended('it asks the operator to do nothing'), { stops: 'repairs' }),
   progressDeadlineSeconds: row('minutes instead of seconds', 10, intended('it changes only when a delay is reported')),

@@ -170,7 +170,7 @@ export const sweeps: readonly Sweep[] = [
   ),
   sweep(
     '3 rebalanced, with stale reads',
-    ['nodes open=node-1,node-2', ...steadyStatePrelude(3, ' rebalance'), 'nodes open=node-1,node-2,node-3'],
+    ['nodes open=node-1,node-2', ...steadyStatePrelude(3), 'nodes open=node-1,node-2,node-3'],
     { late: 1, edits: 1 },
     { edits: ['claim rebalance=off', 'claim replicas=2'] },
   ),

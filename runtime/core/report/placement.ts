@@ -15,12 +15,22 @@ const lastValue = ({ quorum }: ClusterState): ConditionValue | undefined => {
   return { status, reason: reason as Reason, message, ...(members && { details: { members } }) };
 };
 
-const atRisk = (voters: readonly Slot[], level: Level, domain: string): ConditionValue => {
+/** Why the operator has not removed the risk, if it has tried. */
+const describeRebalancing = ({ quorum }: ClusterState): string => {
+  const { surge, rebalancing } = quorum?.status ?? {};
+  if (surge?.purpose === 'Rebalance' && surge.noRoom !== undefined)
+    return `; there is no room to move a member: ${surge.noRoom}`;
+  return rebalancing !== undefined && rebalancing.attempts >= (quorum?.spec.replicas ?? 0)
+    ? `; ${rebalancing.attempts} attempts to move a member have not changed that`
+    : '';
+};
+
+const atRisk = (s: ClusterState, voters: readonly Slot[], level: Level, domain: string): ConditionValue => {
   const members = voters.filter((slot) => locate(slot)[level] === domain).map(({ member }) => member.name);
   return {
     status: 'False',
     reason: level === 'node' ? 'QuorumOnOneNode' : 'QuorumInOneZone',
-    message: `${level} ${domain} holds ${members.length} of ${voters.length} voters (${members.join(', ')}), so losing it would cost the quorum`,
+    message: `${level} ${domain} holds ${members.length} of ${voters.length} voters (${members.join(', ')}), so losing it would cost the quorum${describeRebalancing(s)}`,
     details: { members },
   };
 };
@@ -30,14 +40,14 @@ const spread = (message: string): ConditionValue => ({ status: 'True', reason: '
 const evaluate = (s: ClusterState, voters: readonly Slot[]): ConditionValue => {
   const locations = voters.map(locate);
   const [node] = criticalDomains(locations, 'node');
-  if (node !== undefined) return atRisk(voters, 'node', node);
+  if (node !== undefined) return atRisk(s, voters, 'node', node);
   const survives = 'the quorum survives the loss of any one node';
   const [zone] = criticalDomains(locations, 'zone');
   if (zone === undefined)
     return spread(locations.every((location) => location.zone !== undefined) ? `${survives} or zone` : survives);
   // Unavailable nodes count too, so that a drain or reboot in another zone does not change the condition.
   return canSpread(locations, 'zone', s.observed.places ?? [])
-    ? atRisk(voters, 'zone', zone)
+    ? atRisk(s, voters, 'zone', zone)
     : spread(`${survives}, but not of zone ${zone}; there are too few zones to avoid that`);
 };
 

@@ -1,4 +1,4 @@
-/** The moves that the spec opts in to: to other volumes, and to a better node. Neither is made without a stand-in. */
+/** Moves members to other volumes, and to better nodes. Neither is made without a stand-in. */
 
 import type { Rule } from '../cluster/rule.ts';
 import { isHealthyVoter, type Listed } from '../cluster/state.ts';
@@ -10,7 +10,7 @@ import { memberToRebalance } from '../placement/rebalance.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
 import { volumeShortfall, volumesToReplace } from './volume-replacement.ts';
 
-/** How long after the last attempt a balanced cluster gets its attempts back. */
+/** How long after the last attempt to rebalance the count starts again. */
 const REBALANCE_RESET_MS = 24 * 3_600_000;
 
 /** Crossplane updates the EtcdMembers one by one, so they must also agree on the volume. */
@@ -31,7 +31,7 @@ export const nextVolumeMove = (s: Listed): Move | undefined => {
 /** The member is chosen once, when the surge begins, so that each attempt moves at most one. */
 export const recordedRebalance = (s: Listed): Move | undefined => {
   const { surge } = s.quorum.status;
-  if (surge?.purpose !== 'Rebalance' || s.quorum.spec.rebalance !== true) return undefined;
+  if (surge?.purpose !== 'Rebalance' || s.quorum.spec.rebalance === false) return undefined;
   if (activeSurge(s) === undefined && memberToRebalance(s) === undefined) return undefined;
   const slot = s.occupied.find((slot) => slot.member.name === surge.member && slot.incarnation === surge.incarnation);
   return slot && { slot, purpose: 'Rebalance', why: surge.why };
@@ -41,19 +41,16 @@ export const recordedRebalance = (s: Listed): Move | undefined => {
 const beginRebalance = (s: Listed): Step | undefined => {
   const { spec, status } = s.quorum;
   const { rebalancing } = status;
-  const found = spec.rebalance === true ? memberToRebalance(s) : undefined;
-  if (found === undefined) {
-    if (rebalancing === undefined) return undefined;
-    return spec.rebalance !== true || s.observed.now - Date.parse(rebalancing.lastTime) >= REBALANCE_RESET_MS
-      ? { do: 'RecordSurge', why: 'earlier attempts to rebalance no longer count', records: { rebalancing: undefined } }
-      : undefined;
-  }
+  const isOff = spec.rebalance === false;
+  if (rebalancing !== undefined && (isOff || s.observed.now - Date.parse(rebalancing.lastTime) >= REBALANCE_RESET_MS))
+    return {
+      do: 'RecordSurge',
+      why: 'earlier attempts to rebalance no longer count',
+      records: { rebalancing: undefined },
+    };
   const attempts = rebalancing?.attempts ?? 0;
-  if (attempts >= spec.replicas) {
-    const message = `${found.why} after ${attempts} attempts to rebalance: check what restricts or moves the Pods, then turn spec.rebalance off and on again`;
-    return { do: 'AskHuman', reason: 'ReplacementHeld', message };
-  }
-  const step = moveMember(s, { ...found, purpose: 'Rebalance' });
+  const found = isOff || attempts >= spec.replicas ? undefined : memberToRebalance(s);
+  const step = found && moveMember(s, { ...found, purpose: 'Rebalance' });
   const counted = { attempts: attempts + 1, lastTime: new Date(s.observed.now).toISOString() };
   return step?.do === 'RecordSurge' ? { ...step, records: { ...step.records, rebalancing: counted } } : undefined;
 };
@@ -65,8 +62,11 @@ export const moveMembers: Rule<Listed> = {
     const shortfall = volumeShortfall(s);
     if (shortfall !== undefined) return { do: 'AskHuman', reason: 'ReplacementHeld', message: shortfall };
     if (!isSteady(s)) return undefined;
-    const move = nextVolumeMove(s) ?? recordedRebalance(s);
+    const move = nextVolumeMove(s);
     if (move !== undefined) return moveMember(s, move) ?? reportNoRoom(s);
+    // No edit waits for a rebalance, so one that cannot be made is reported only by PlacementHealthy.
+    const rebalance = recordedRebalance(s);
+    if (rebalance !== undefined) return moveMember(s, rebalance);
     return s.quorum.status.surge === undefined ? beginRebalance(s) : undefined;
   },
 };

@@ -37,10 +37,11 @@ const restoreNodes = ({ kubelet }: Harness): void => {
 const CROWDED = {
   when: 'two members share a node',
   on: PASSWORDS,
+  with: { rebalance: false },
   prepare: ({ kubelet }) => kubelet.cordon('node-2'),
   cause: ({ kubelet }: Harness) => kubelet.cordon('node-2', 'back'),
   reason: 'SharedNode',
-  offers: ['moveMember', 'rebalance'],
+  offers: ['moveMember'],
 } satisfies Case;
 
 const HANGING = {
@@ -301,7 +302,6 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
       },
     },
   ],
-  rebalance: [CROWDED],
   replaceMember: [
     {
       when: "a volume has another cluster's data",

@@ -74,6 +74,27 @@ describe('a move', () => {
   );
 
   it(
+    'to a better node leaves the cluster Ready while there is no room, and is made once there is',
+    withCluster({}, async (harness) => {
+      const placement = () => harness.quorum?.status?.conditions?.find(({ type }) => type === 'PlacementHealthy');
+      const free = harness.podOf(1).spec?.nodeName ?? '';
+      harness.kubelet.cordon(free);
+      harness.remove(resources.etcdmembers, 'demo-1');
+      await harness.until(() => placement()?.status === 'False', 'two members share a node');
+      await harness.settled();
+      allowThreePods(harness);
+      harness.kubelet.cordon(free, 'back');
+      await harness.until(
+        () => /no room to move a member: .*exceeded quota/.test(placement()?.message ?? ''),
+        'it says why',
+      );
+      await harness.settled();
+      rejectPods(harness, () => undefined);
+      await harness.until(() => placement()?.status === 'True', 'the members are spread', 3_600_000);
+    }),
+  );
+
+  it(
     'to smaller volumes starts only once the quota and the data fit',
     withCluster({ replicas: 1, storage: { size: '8Gi' } }, async (harness) => {
       const sizes = () => harness.volumes.map(({ spec }) => spec?.resources?.requests?.storage);
