@@ -5,7 +5,8 @@ import { describe, it } from 'node:test';
 import { ifKnown, known } from '../../cluster/observed.ts';
 import { isOlder, MIN_VERSIONS } from '../version/model.ts';
 import type { ObservedOperator, ObservedPrerequisites } from './installation.ts';
-import { CHECK_EXIT_CODES, type Check, runChecks } from './model.ts';
+import { CHECK_EXIT_CODES, runChecks } from './model.ts';
+import type { Check } from './result.ts';
 import { checkText } from './text.ts';
 
 const NOW = Date.parse('2026-01-01T00:00:10Z');
@@ -153,6 +154,11 @@ describe('kubectl etcd check', () => {
     assert.deepEqual(checksWithResult('Unknown', prerequisites, { ...operator, certificateSets: missing }), [
       'cert-manager',
     ]);
+  });
+
+  it('does not pass for an upgrade if the clusters cannot be read', () => {
+    const { result, groups } = runChecks(prerequisites, operator, missing);
+    assert.deepEqual([result, groups.at(-1)?.name], ['Unknown', 'Upgrade']);
   });
 
   it('suggests installing the operator only if it is not installed', () => {

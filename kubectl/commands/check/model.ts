@@ -13,17 +13,8 @@ import { ifKnown, known, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { isOlder, MIN_VERSIONS, minorOf, tagOf } from '../version/model.ts';
 import type { ObservedDeployment, ObservedFunction, ObservedOperator, ObservedPrerequisites } from './installation.ts';
-
-/** `Warning`: the operator works, with drawbacks. `Unknown`: a permission is missing or a request failed. */
-export type Result = 'Good' | 'Warning' | 'Bad' | 'Unknown';
-
-export type Check = {
-  readonly name: string;
-  readonly result: Result;
-  readonly says: string;
-  /** The suggested fix. */
-  readonly todo?: string;
-};
+import type { Check, Result } from './result.ts';
+import { type InstalledCluster, upgradeChecks } from './upgrade.ts';
 
 export type CheckGroup = { readonly name: string; readonly checks: readonly Check[] };
 
@@ -307,9 +298,11 @@ const WORST_FIRST = ['Bad', 'Unknown', 'Warning', 'Good'] as const satisfies rea
 export const runChecks = (
   prerequisites: ObservedPrerequisites,
   operator: ObservedOperator | undefined,
+  clusters: Read<readonly InstalledCluster[]> = known([]),
 ): InstallationCheck => {
   // If the operator is not installed, Kubernetes and Crossplane are checked as with --before-install.
   const installed = ifKnown(prerequisites.served)?.has(API_VERSION) === false ? undefined : operator;
+  const upgrade = installed === undefined ? [] : upgradeChecks(clusters);
   const groups: CheckGroup[] = [
     {
       name: 'Kubernetes',
@@ -325,6 +318,7 @@ export const runChecks = (
     { name: 'Crossplane', checks: crossplaneChecks(prerequisites, installed) },
     { name: 'Storage', checks: storageChecks(prerequisites) },
     ...(operator === undefined ? [] : [{ name: 'Operator', checks: operatorChecks(prerequisites, operator) }]),
+    ...(upgrade.length === 0 ? [] : [{ name: 'Upgrade', checks: upgrade }]),
   ];
   const results = new Set(groups.flatMap(({ checks }) => checks.map(({ result }) => result)));
   return {

@@ -1,7 +1,8 @@
 /** Reads the inputs of `check`: the Kubernetes cluster, Crossplane and the operator's installed components. */
 
 import type { Deployment } from 'kubernetes-types/apps/v1.js';
-import { API_VERSION, GROUP, VERSION, ZONE_LABEL } from '../../../api/names.ts';
+import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
+import { API_VERSION, GROUP, LABELS, VERSION, ZONE_LABEL } from '../../../api/names.ts';
 import { type KubeObject, type Ref, type Resource, resources, type Stored } from '../../../runtime/ports/kube.ts';
 import { RUNTIME, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
 import type { Connection } from '../../cli/command.ts';
@@ -17,6 +18,7 @@ import type {
   ObservedPermission,
   ObservedPrerequisites,
 } from './installation.ts';
+import type { InstalledCluster } from './upgrade.ts';
 
 type Package = KubeObject & {
   readonly spec?: { readonly package?: string };
@@ -44,6 +46,10 @@ export const deployments: Resource<Deployment> = {
 };
 export const certificateSets: Resource = {
   ...{ group: GROUP, version: VERSION, plural: 'etcdcertificatesets', kind: 'EtcdCertificateSet', namespaced: true },
+};
+
+export const networkPolicies: Resource<NetworkPolicy> = {
+  ...{ group: 'networking.k8s.io', version: 'v1', plural: 'networkpolicies', kind: 'NetworkPolicy', namespaced: true },
 };
 
 /** Read helpers that report which permission is missing. */
@@ -221,4 +227,28 @@ export const readOperator = async (
     ...{ missingKinds: kinds, composition, function: found, runtime, runtimeSeenAt },
     ...{ guardFor, permissions, policies, certificateSets: sets },
   };
+};
+
+/** The clusters of all namespaces. */
+export const readClusters = async (reader: Reader): Promise<Read<readonly InstalledCluster[]>> => {
+  const { all } = createReads(reader);
+  const byNamespace = <T extends KubeObject>(objects: readonly Stored<T>[]) =>
+    Map.groupBy(objects, ({ metadata }) => metadata.namespace);
+  const [quorums, members, policies] = await Promise.all([
+    all(resources.etcdquorums, (found) => found),
+    all(resources.etcdmembers, byNamespace),
+    all(networkPolicies, byNamespace),
+  ]);
+  if (!quorums.known) return quorums;
+  if (!members.known) return members;
+  if (!policies.known) return policies;
+  return known(
+    quorums.value.map((quorum) => {
+      const { name, namespace = '' } = quorum.metadata;
+      const own = members.value
+        .get(namespace)
+        ?.filter(({ metadata: { labels } }) => labels?.[LABELS.cluster] === name && LABELS.member in labels);
+      return { name, namespace, quorum, members: own ?? [], networkPolicies: policies.value.get(namespace) ?? [] };
+    }),
+  );
 };

@@ -2,7 +2,8 @@
 
 import { withDocURLs } from '../../../api/docs.ts';
 import { colourize, labelled, type Page, sections, type Tone, wrap } from '../../util/terminal.ts';
-import type { Check, InstallationCheck, Result } from './model.ts';
+import type { InstallationCheck } from './model.ts';
+import type { Check, Result } from './result.ts';
 
 const RESULT_LABELS: Readonly<Record<Result, string>> = {
   Good: 'ok',

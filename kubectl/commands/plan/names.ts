@@ -4,11 +4,9 @@ import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { type Reader, tryRead } from '../../cli/read.ts';
 import type { ClusterForecast } from '../../cluster/forecast.ts';
 import { ifKnown, missingIn } from '../../cluster/observed.ts';
+import { networkPolicies } from '../check/read-installation.ts';
 
-const KINDS: readonly Resource[] = [
-  ...Object.values(resources),
-  { group: 'networking.k8s.io', version: 'v1', plural: 'networkpolicies', kind: 'NetworkPolicy', namespaced: true },
-];
+const KINDS: readonly Resource[] = [...Object.values(resources), networkPolicies];
 
 /** @param reported the EtcdCluster's `status.takenNames`, which no edit changes or deletes */
 export const withNameCheck = async (

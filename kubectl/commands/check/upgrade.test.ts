@@ -1,0 +1,83 @@
+/** The upgrade checks, on clusters that the function and the controller have built. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
+import { OPEN_NETWORK_POLICY } from '../../../api/network-access.ts';
+import { CLUSTER, createHarness, type Harness, NAMESPACE } from '../../../test/controllers/harness.ts';
+import { authOn, setRootPassword } from '../../../test/controllers/security/auth-scenarios.ts';
+import { fullTls, putCertificates } from '../../../test/controllers/security/tls-secrets.ts';
+import { forbidding } from '../user.fixture.ts';
+import { networkPolicies, readClusters } from './read-installation.ts';
+import type { Check } from './result.ts';
+import { upgradeChecks } from './upgrade.ts';
+
+const checksFor = async ({ server: { kube } }: Pick<Harness, 'server'>): Promise<Check[]> =>
+  upgradeChecks(await readClusters({ kube, signal: new AbortController().signal, deadlineMs: undefined }));
+
+/** Runs `use` with a cluster from which the default NetworkPolicy is removed, because earlier releases had none. */
+const beforeUpgrade = async (spec: object, use: (harness: Harness) => Promise<void>): Promise<void> => {
+  const harness = createHarness();
+  try {
+    putCertificates(harness);
+    setRootPassword(harness, 'first');
+    harness.apply({ replicas: 1, ...spec });
+    await harness.until(({ quorum }) => quorum?.status?.phase === 'Running' || 'takeover' in spec, 'it runs');
+    await harness.advance(10_000);
+    const own = { resource: networkPolicies, namespace: NAMESPACE, name: `${CLUSTER}-members` };
+    if (!('networkPolicy' in spec) && harness.store.get(own) !== undefined) {
+      assert.deepEqual(await checksFor(harness), [], 'nothing is reported after the upgrade');
+      harness.store.delete(own);
+    }
+    await use(harness);
+  } finally {
+    await harness.close();
+  }
+};
+
+const serverOnly = { client: { serverSecretRef: fullTls.client.serverSecretRef } };
+
+describe('kubectl etcd check before an upgrade', () => {
+  for (const [what, spec] of Object.entries({ 'without TLS': {}, 'with a server certificate': { tls: serverOnly } })) {
+    it(`names a cluster ${what}, with the edit that keeps its clients`, () =>
+      beforeUpgrade(spec, async (harness) => {
+        const [{ result, says, todo = '' } = assert.fail(), ...others] = await checksFor(harness);
+        assert.deepEqual([result, others], ['Warning', []]);
+        assert.match(says, /^team-a\/demo .* admits only its own namespace/);
+        const [, patch = ''] = /kubectl patch etcdcluster demo -n team-a --type=merge -p '(.*)'$/.exec(todo) ?? [];
+        assert.deepEqual((JSON.parse(patch) as { spec: EtcdClusterSpec }).spec, { networkPolicy: OPEN_NETWORK_POLICY });
+      }));
+  }
+
+  for (const [what, spec] of Object.entries({
+    'client certificates': { tls: fullTls },
+    passwords: { tls: serverOnly, ...authOn },
+    'spec.networkPolicy': { networkPolicy: OPEN_NETWORK_POLICY },
+    'spec.takeover': { takeover: { service: 'old' } },
+  })) {
+    it(`does not name a cluster with ${what}`, () =>
+      beforeUpgrade(spec, async (harness) => {
+        assert.ok(harness.quorum);
+        assert.deepEqual(await checksFor(harness), []);
+      }));
+  }
+
+  it('does not name a cluster that another NetworkPolicy in its namespace restricts', () =>
+    beforeUpgrade({}, async (harness) => {
+      const deny = (namespace: string): void =>
+        void harness.store.put(networkPolicies, { metadata: { name: 'deny', namespace }, spec: { podSelector: {} } });
+      deny('elsewhere');
+      assert.equal((await checksFor(harness)).length, 1);
+      deny(NAMESPACE);
+      assert.deepEqual(await checksFor(harness), []);
+    }));
+
+  it('names the permission that it lacks', () =>
+    beforeUpgrade({}, async (harness) => {
+      for (const kind of ['etcdquorums', 'etcdmembers', 'networkpolicies']) {
+        const says = `you lack permission to list ${kind} in all namespaces`;
+        assert.deepEqual(await checksFor(forbidding(harness, `list ${kind}`)), [
+          { name: 'clusters', result: 'Unknown', says },
+        ]);
+      }
+    }));
+});
