@@ -50,9 +50,15 @@ const OWN_NAMESPACE = { podSelector: {} };
 const peerSelector = ({ name, spec }: Cluster): Record<string, string> =>
   spec.takeover?.statefulSet === undefined ? memberSelector(name) : { [LABELS.cluster]: name };
 
-/** Old members may have any labels, or run outside Kubernetes, so they are only sure to be among "everyone". */
-const oldMembers = ({ spec, status }: Cluster, clients: readonly NetworkPolicyPeer[]): readonly NetworkPolicyPeer[] =>
-  spec.takeover !== undefined && status.oldMembers !== 0 && includesEveryone(clients) ? clients : [];
+/**
+ * Old members may have any labels and ports, or run outside Kubernetes. Until the last one has left, admitting everyone
+ * therefore means all ports.
+ */
+const duringTakeover = (
+  { spec, status }: Cluster,
+  clients: readonly NetworkPolicyPeer[],
+): NetworkPolicyIngressRule[] =>
+  spec.takeover !== undefined && status.oldMembers !== 0 && includesEveryone(clients) ? [{}] : [];
 
 /** Kubelet probes need no rule, because a NetworkPolicy does not block traffic from the Pod's own node. */
 const ingressRules = (
@@ -61,7 +67,7 @@ const ingressRules = (
   runtimeNamespace: string,
 ): NetworkPolicyIngressRule[] => [
   ...allow([{ podSelector: { matchLabels: peerSelector(cluster) } }], PORTS.client, PORTS.peer),
-  ...allow(oldMembers(cluster, clients), PORTS.peer),
+  ...duringTakeover(cluster, clients),
   ...allow([inNamespace(runtimeNamespace)], PORTS.client, PORTS.metrics),
   // A CA rotation only completes once the controller has seen the new certificate on every peer port.
   ...allow(cluster.spec.tls?.peer === undefined ? [] : [inNamespace(runtimeNamespace)], PORTS.peer),

@@ -32,7 +32,7 @@ const whyOpen = ({ name, spec: { networkPolicy, takeover } }: Cluster): string =
     return 'every namespace is admitted. List only the clients in spec.networkPolicy.clients';
   return takeover === undefined
     ? `NetworkPolicy ${networkPolicyName(name)} does not exist yet`
-    : 'spec.takeover admits everyone so that no client is cut off. List the clients in spec.networkPolicy.clients before you remove spec.takeover, because the default admits only this namespace';
+    : 'the operator adds no NetworkPolicy under spec.takeover, so that no client is cut off. List the clients in spec.networkPolicy.clients before you remove spec.takeover, because the default admits only this namespace';
 };
 
 /** Without authentication, a NetworkPolicy is all that protects the data, and its enforcement cannot be observed. */

@@ -13,6 +13,7 @@ import {
   takeFields,
   type Warn,
 } from './manifest.ts';
+import { keepClients } from './network.ts';
 import { createReader, type NamedReader } from './reader.ts';
 
 export const OLD_VERSION = 'etcd.aenix.io/v1alpha1';
@@ -132,5 +133,10 @@ export const convert = (objects: readonly unknown[], suffix: string, takesOver =
     const versions = isOnlyAenix ? OLD_VERSION : `${OLD_VERSION} and ${COREOS_VERSION}`;
     warnings.push(`Skipped, because only ${versions} kinds are converted: ${others.join(', ')}.`);
   }
-  return { manifests: inlineSchedules(manifests), warnings, errors };
+  const reachable = manifests.map((manifest): Manifest => {
+    const { kind, metadata, spec } = manifest;
+    const say = (text: string): void => void warnings.push(`${kind} ${metadata.name}: ${text}.`);
+    return kind === 'EtcdCluster' ? { ...manifest, spec: { ...spec, ...keepClients(spec, say) } } : manifest;
+  });
+  return { manifests: inlineSchedules(reachable), warnings, errors };
 };

@@ -81,7 +81,7 @@ const CASES: readonly (readonly [behaviour: string, values: string, output: RegE
     'attu: {enabled: true}',
     /replicas: 3.*mode: revision/is,
   ],
-  ['applies the defaults of the parent that is named', 'null', /APISIX chart.*Retention: 1h\n$/s, { parent: 'apisix' }],
+  ['applies the defaults of the parent that is named', 'null', /APISIX chart.*Retention: 1h\n/s, { parent: 'apisix' }],
   ['applies none on request', 'attu: {}\netcd: {replicaCount: 1}', /may lack defaults.*auth:\n/s, { parent: 'none' }],
   ['finds a parent in an umbrella chart', 'milvus: {etcd: {replicaCount: 5}}', /milvus\.etcd got.*replicas: 5/s],
   [

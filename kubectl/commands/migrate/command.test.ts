@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { adoptedVoterSelector, clusterLabels } from '../../../api/names.ts';
+import { OPEN_NETWORK_POLICY } from '../../../api/network-access.ts';
 import { peerServiceSpec } from '../../../api/peer-service.ts';
 import { KubeError } from '../../../runtime/ports/kube.ts';
 import { bitnami, createAll, ownedBy, PODS, plain } from '../../../test/acceptance/migrate/sources.ts';
@@ -253,6 +254,21 @@ describe('kubectl etcd migrate', () => {
     assert.deepEqual(world.get('service', 'mydb-headless')?.spec?.selector, { app: 'mydb' });
     assert.equal(world.get('statefulSet', 'mydb')?.spec?.persistentVolumeClaimRetentionPolicy?.whenScaled, 'Retain');
     assert.deepEqual(world.list('networkPolicy'), []);
+  });
+
+  it('admits everyone to a cluster without authentication, and says so', async () => {
+    for (const setup of [SETUPS.plain, SETUPS.cozystack]) {
+      const world = await worldWith(setup);
+      assert.match(String((await world.apply()).warnings), /spec\.networkPolicy admits everyone/);
+      assert.deepEqual(world.list('cluster')[0]?.spec.networkPolicy, OPEN_NETWORK_POLICY);
+    }
+  });
+
+  it('does not widen NetworkPolicies, nor add one to a cluster that authenticates its clients', async () => {
+    const denying = (w: World) => w.set('networkPolicy', 'deny', { spec: { podSelector: {} } });
+    for (const setups of [[SETUPS.plain, denying], [SETUPS.defaultBitnami]])
+      assert.equal(specOf(await migrated(setups)).networkPolicy, undefined);
+    assert.equal(specOf(await migrated([SETUPS.aenix])).networkPolicy, undefined);
   });
 
   it('extends NetworkPolicies to new members without restricting another direction', async () => {

@@ -6,6 +6,7 @@ import { isBoolean, isString, withoutNulls } from '../../util/fields.ts';
 import { convertFlags } from '../flags.ts';
 import { type Conversion, type InputError, limitReplicas, type Manifest } from '../manifest.ts';
 import { checkNewName, convertVersion, type OldCluster } from '../members.ts';
+import { keepClients } from '../network.ts';
 import { createReader, isBlank, type Json, type Notes, type Reader, valueAt } from '../reader.ts';
 import { type ParseYaml, readFlags } from './configuration.ts';
 import { convertBackup, convertBootstrap, convertDefragmentation, convertStorage } from './data.ts';
@@ -169,5 +170,6 @@ export const convertValues = (input: Json, settings: Settings): Conversion => {
   if (subchart !== undefined && !('clusterDomain' in subchart.values && 'nameOverride' in subchart.values))
     warnings.add(describeDefaults(subchart));
   const manifest = convertRelease(reader, settings);
-  return { manifests: [manifest], warnings: [...warnings], errors };
+  const added = keepClients(manifest.spec, (text) => warnings.add(`Values: ${text}.`));
+  return { manifests: [{ ...manifest, spec: { ...manifest.spec, ...added } }], warnings: [...warnings], errors };
 };

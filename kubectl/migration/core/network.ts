@@ -7,12 +7,14 @@ import type {
   NetworkPolicySpec,
 } from 'kubernetes-types/networking/v1.js';
 import { adoptedVoterSelector, clusterLabels, PORTS, snapshotSelector } from '../../../api/names.ts';
+import { restrictsIngress } from '../../../api/network-access.ts';
 import { matchesSelector, type Selector } from '../../../api/selectors.ts';
+import { keepClients } from '../../conversion/network.ts';
 import { replacing } from '../../util/merge-patch.ts';
 import type { EtcdProcess } from './etcd-process.ts';
 import { edit } from './keep.ts';
 import type { Edit, Planning } from './migration.ts';
-import { all, type Id, idOf, type Live, type Manifest } from './objects.ts';
+import { all, type Id, idOf, type Json, type Live, type Manifest } from './objects.ts';
 
 type Pods = readonly Live<'pod'>[];
 
@@ -72,6 +74,14 @@ export const planServices = (p: Planning, etcd: EtcdProcess, pods: Pods, headles
       }),
     ];
   });
+
+/** Where NetworkPolicies restrict the old members, they or their copies keep deciding who may connect. */
+export const planClientAccess = (p: Planning, pods: Pods, spec: Json): Json =>
+  all(p.objects, 'networkPolicy').some((policy) =>
+    pods.some(({ metadata }) => restrictsIngress(policy, metadata.labels ?? {})),
+  )
+    ? {}
+    : keepClients(spec, (text) => p.warn(`${text}.`));
 
 /** The ports on which the old members serve their metrics without TLS, as new members do on their metrics port. */
 const openMetricsPorts = ({ flags }: EtcdProcess): number[] =>

@@ -6,6 +6,7 @@ import { type Found, foreignMembers } from './discover.ts';
 import { readProcess } from './etcd-process.ts';
 import { edit, withoutOwners } from './keep.ts';
 import type { Plan, Planning } from './migration.ts';
+import { planClientAccess } from './network.ts';
 import { all, find, idOf, isOwnedBy, type Json, type Kind, type Live } from './objects.ts';
 import { usesPeerAutoTLS } from './security.ts';
 
@@ -42,14 +43,14 @@ export const planCozystack = (p: Planning, found: Found, overrides: Json): Omit<
     );
   const keepsBackup = cluster.spec.backup !== undefined && settings.backup !== undefined;
   if (keepsBackup) p.warn('The snapshot goes to the destination in spec.backup, not to the one in the flags.');
+  const patch = applyMergePatch(spec, { ...overrides, ...(keepsBackup && { backup: null }) });
+  const access = planClientAccess(p, owned('pod'), applyMergePatch(cluster.spec, patch));
   return {
     ...found,
     target,
     mode: 'Join',
     pods: owned('pod').map(({ metadata }) => metadata.name),
-    cluster: edit('cluster', cluster, {
-      spec: applyMergePatch(spec, { ...overrides, ...(keepsBackup && { backup: null }) }),
-    }),
+    cluster: edit('cluster', cluster, { spec: { ...patch, ...access } }),
     prerequisites: peer?.manifests ?? [],
     kept: [],
     owned: [],

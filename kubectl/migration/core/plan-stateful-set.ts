@@ -9,7 +9,7 @@ import type { Found } from './discover.ts';
 import { commandLine, type EtcdProcess, etcdContainer, imageVersion, readProcess } from './etcd-process.ts';
 import { backupDependencies, planKeeping, podDependencies } from './keep.ts';
 import type { Mode, Plan, Planning } from './migration.ts';
-import { planNetworkPolicies, planServices, selected, selectsOthers, servicesOf } from './network.ts';
+import { planClientAccess, planNetworkPolicies, planServices, selected, selectsOthers, servicesOf } from './network.ts';
 import {
   all,
   find,
@@ -223,7 +223,12 @@ export const planStatefulSet = (p: Planning, found: Found, overrides: Json): Omi
     cluster: {
       kind: 'cluster',
       name: target,
-      body: { spec: applyMergePatch(spec, { takeover: { mode, statefulSet: name, service } }) },
+      body: {
+        spec: applyMergePatch(spec, {
+          ...planClientAccess(p, pods, spec),
+          takeover: { mode, statefulSet: name, service },
+        }),
+      },
     },
     prerequisites: [...policies.manifests, ...security.secrets.flatMap(({ manifests }) => manifests)],
     ...planKeeping(p, needed, aenix, retired),

@@ -3,6 +3,7 @@
 # Values: etcd.configuration made etcd ignore its flags and environment variables. Both are now merged, so check spec.options and spec.tls.
 # Values: etcd.configuration[client-transport-security] was dropped, so the new cluster lacks this protection unless spec.tls and spec.auth provide it.
 # Values: etcd.prefix has no equivalent and was dropped.
+# Values: Clients are not authenticated, and spec.networkPolicy admits everyone so that none is cut off. List only yours there, or remove it to admit only this namespace.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -22,3 +23,16 @@ spec:
     snapshotCount: 20000
     grpcKeepaliveInterval: 1h
   affinity: {}
+  networkPolicy:
+    clients:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0
+    metrics:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0

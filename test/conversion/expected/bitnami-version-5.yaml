@@ -6,6 +6,7 @@
 # Values: envVarsConfigMap was dropped, because convert cannot read its contents. Move any TLS, authentication and other etcd settings in it to spec.tls, spec.auth and spec.options.
 # Values: disasterRecovery became spec.backup. After a quorum loss, a snapshot is restored only when you confirm it.
 # Values: disasterRecovery.pvc is reused, so PersistentVolumeClaim etcd-snapshotter must exist and be writable by the new snapshot Pods. Annotate it with helm.sh/resource-policy=keep, or Helm deletes it with the release.
+# Values: Clients are not authenticated, and spec.networkPolicy admits everyone so that none is cut off. List only yours there, or remove it to admit only this namespace.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -26,3 +27,16 @@ spec:
     destination:
       pvc:
         claimName: etcd-snapshotter
+  networkPolicy:
+    clients:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0
+    metrics:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0

@@ -4,6 +4,7 @@
 # EtcdCluster guarded: spec.podDisruptionBudgetTemplate has no equivalent and was dropped; the operator always keeps a majority of the members running during drains.
 # EtcdCluster guarded: spec.serviceTemplate has no equivalent and was dropped; clients use the Service that the operator creates. For a LoadBalancer or NodePort, set spec.externalService.
 # EtcdCluster guarded: spec.headlessServiceTemplate has no equivalent and was dropped; members discover each other through a Service that the operator creates.
+# EtcdCluster guarded-new: Clients are not authenticated, and spec.networkPolicy admits everyone so that none is cut off. List only yours there, or remove it to admit only this namespace.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -18,3 +19,16 @@ spec:
     autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000
+  networkPolicy:
+    clients:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0
+    metrics:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0

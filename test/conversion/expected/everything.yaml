@@ -10,6 +10,7 @@
 # EtcdCluster full: spec.podTemplate.spec.terminationGracePeriodSeconds was dropped, because only an EtcdPolicy can set it for members; see docs/guides/converting.md#where-settings-go.
 # EtcdCluster full: spec.podTemplate.spec.runtimeClassName was dropped, because only an EtcdPolicy can set it for members; see docs/guides/converting.md#where-settings-go.
 # EtcdCluster full: spec.podTemplate.spec.volumes has no equivalent and was dropped; members have one volume for their data, and the Secrets of spec.tls and spec.auth.
+# EtcdCluster full-new: Clients are not authenticated, and spec.networkPolicy admits everyone so that none is cut off. List only yours there, or remove it to admit only this namespace.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -60,3 +61,16 @@ spec:
       team: platform
     annotations:
       example.com/runbook: etcd
+  networkPolicy:
+    clients:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0
+    metrics:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0

@@ -4,6 +4,7 @@
 # EtcdCluster early: spec.security.tls.peerSecret is not set, so members used self-signed peer certificates (peer-auto-tls). They now replicate in plaintext unless you set spec.tls.peer.
 # EtcdCluster early: spec.podSpec has no equivalent and was dropped.
 # EtcdCluster early: spec.security.peer has no equivalent and was dropped.
+# EtcdCluster early-new: Clients are not authenticated, and spec.networkPolicy admits everyone so that none is cut off. List only yours there, or remove it to admit only this namespace.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -18,3 +19,16 @@ spec:
     autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000
+  networkPolicy:
+    clients:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0
+    metrics:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0

@@ -1,6 +1,7 @@
 # EtcdCluster mirrored: spec.podTemplate.spec.containers[etcd].imagePullPolicy has no equivalent and was dropped.
 # EtcdCluster mirrored: spec.options.quota-backend-bytes is 3.7 GiB as before, but a volume of 4Gi holds a database of 1.8 GiB. Raise spec.storage.size or lower spec.options.quotaBackendBytes, or the volume fills up first.
 # EtcdCluster mirrored: spec.security.tls.peerSecret is not set, so members used self-signed peer certificates (peer-auto-tls). They now replicate in plaintext unless you set spec.tls.peer.
+# EtcdCluster mirrored-new: Clients are not authenticated, and spec.networkPolicy admits everyone so that none is cut off. List only yours there, or remove it to admit only this namespace.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -20,3 +21,16 @@ spec:
     snapshotCount: 10000
   imagePullSecrets:
     - name: mirror
+  networkPolicy:
+    clients:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0
+    metrics:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0

@@ -3,6 +3,7 @@
 # EtcdCluster orders: spec.security.tls.peerSecret is not set, so members used self-signed peer certificates (peer-auto-tls). They now replicate in plaintext unless you set spec.tls.peer.
 # EtcdCluster orders: spec.storage.volumeClaimTemplate.metadata has no equivalent and was dropped; use spec.additionalMetadata to set labels and annotations on all objects.
 # EtcdCluster orders: spec.storage.volumeClaimTemplate.spec.volumeMode has no equivalent and was dropped.
+# EtcdCluster orders-new: Clients are not authenticated, and spec.networkPolicy admits everyone so that none is cut off. List only yours there, or remove it to admit only this namespace.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:
@@ -19,3 +20,16 @@ spec:
     autoCompactionMode: periodic
     autoCompactionRetention: 5m
     snapshotCount: 10000
+  networkPolicy:
+    clients:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0
+    metrics:
+      - namespaceSelector: {}
+      - ipBlock:
+          cidr: 0.0.0.0/0
+      - ipBlock:
+          cidr: ::/0
