@@ -220,6 +220,8 @@ export const ANNOTATIONS = {
   revisionFloor: `${GROUP}/revision-floor`,
   /** On a volume: its UID when its member last served. Backup tools preserve it, but give the volume a new UID. */
   servedUID: `${GROUP}/served-uid`,
+  /** On a volume: since when its cluster has been paused or deleted. Removed when its member serves again. */
+  stoppedAt: `${GROUP}/stopped-at`,
   /** On every Event of the operator: the members and Pods that it is about, separated by commas. May be empty. */
   eventSubjects: `${GROUP}/subjects`,
   /** On the Events that start and end a membership change: its kind and target, such as `AddMember demo-1`. */

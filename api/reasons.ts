@@ -55,7 +55,7 @@ export const REASONS = {
     'The EtcdCluster was deleted with --cascade=orphan, so its Pods and volumes remain but are no longer managed. Reapply the EtcdCluster to reattach them.',
   Adopting: 'The EtcdCluster was reapplied and is being reattached to the running cluster. Wait for this to finish.',
   Returning:
-    'The members are resuming from the retained volumes of a deleted EtcdCluster, or from volumes that a backup tool has recreated. Wait for them to become ready.',
+    'The members are resuming from volumes that were paused, retained or recreated, after comparing them with any backups. Wait for them to become ready.',
   ReturnRefused:
     'This EtcdCluster cannot resume from the retained volumes of a deleted one with the same name. The message explains what to change in the spec, or how to delete the old data.',
   VolumesRetained:

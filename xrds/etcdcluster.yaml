@@ -360,11 +360,11 @@ spec:
                       enum: [Restore, Wait, Ignore]
                       description: >-
                         What a cluster without volumes does if the destination already holds backups under its
-                        namespace and name. Restore restores the newest data, Wait waits for your decision, and Ignore
-                        starts as if there were none. The cluster does not start until the destination has been read,
-                        and it reuses no revision. If unset, it starts empty at once and then reports BackupExists.
-                        On a running cluster, Ignore ends that report. With Restore or Wait, volumes that a backup tool
-                        has recreated serve only if they have everything that the backups have.
+                        namespace and name. Wait (the default) waits for your decision, Restore restores the newest
+                        data, and Ignore starts as if there were none. The cluster does not start until the destination
+                        has been read, and it reuses no revision. Unless this is Ignore, a cluster that resumes from
+                        volumes or takes over another etcd waits if the backups have later writes. On a running
+                        cluster, Ignore gives up the backups of other clusters.
                     startingDeadlineSeconds:
                       type: integer
                       format: int64
@@ -716,7 +716,7 @@ spec:
                   type: object
                   description: >-
                     Initial data of the cluster. It is read only at bootstrap, after which it can be removed but not
-                    changed. If unset, spec.backup.ifExists decides, and by default the cluster starts empty.
+                    changed. If unset, the cluster starts empty, unless it finds backups or volumes under its name.
                   properties:
                     restore:
                       type: object
@@ -1178,9 +1178,10 @@ spec:
                       type: string
                       enum: [Wait, Ignore]
                       description: >-
-                        What a new cluster does if the namespace has volumes of an etcd StatefulSet with the same name,
-                        such as data-NAME-0. Wait starts no member until you set spec.bootstrap.restore, and Ignore
-                        starts empty. If unset, the cluster starts empty and reports VolumesExist.
+                        What a cluster does before it starts if the namespace has volumes of an etcd StatefulSet with
+                        the same name, such as data-NAME-0. Wait (the default) waits until you restore or delete them,
+                        and Ignore starts without their data. Volumes that are older than the cluster's own do not
+                        count.
                     retention:
                       type: string
                       enum: [Delete, Retain]

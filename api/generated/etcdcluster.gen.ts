@@ -4,7 +4,7 @@ import type { Affinity, LocalObjectReference, ResourceRequirements, Toleration, 
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
- * What a cluster without volumes does if the destination already holds backups under its namespace and name. Restore restores the newest data, Wait waits for your decision, and Ignore starts as if there were none. The cluster does not start until the destination has been read, and it reuses no revision. If unset, it starts empty at once and then reports BackupExists. On a running cluster, Ignore ends that report. With Restore or Wait, volumes that a backup tool has recreated serve only if they have everything that the backups have.
+ * What a cluster without volumes does if the destination already holds backups under its namespace and name. Wait (the default) waits for your decision, Restore restores the newest data, and Ignore starts as if there were none. The cluster does not start until the destination has been read, and it reuses no revision. Unless this is Ignore, a cluster that resumes from volumes or takes over another etcd waits if the backups have later writes. On a running cluster, Ignore gives up the backups of other clusters.
  */
 export type EtcdClusterBackupIfExists = 'Restore' | 'Wait' | 'Ignore';
 /**
@@ -48,7 +48,7 @@ export type EtcdClusterRecoverySourceS3Checksums = 'WhenRequired' | 'WhenSupport
  */
 export type EtcdClusterStorageMedium = '' | 'Memory';
 /**
- * What a new cluster does if the namespace has volumes of an etcd StatefulSet with the same name, such as data-NAME-0. Wait starts no member until you set spec.bootstrap.restore, and Ignore starts empty. If unset, the cluster starts empty and reports VolumesExist.
+ * What a cluster does before it starts if the namespace has volumes of an etcd StatefulSet with the same name, such as data-NAME-0. Wait (the default) waits until you restore or delete them, and Ignore starts without their data. Volumes that are older than the cluster's own do not count.
  */
 export type EtcdClusterStorageIfExists = 'Wait' | 'Ignore';
 /**
@@ -737,7 +737,7 @@ export interface EtcdClusterBackup {
    */
   suspend?: boolean;
   /**
-   * What a cluster without volumes does if the destination already holds backups under its namespace and name. Restore restores the newest data, Wait waits for your decision, and Ignore starts as if there were none. The cluster does not start until the destination has been read, and it reuses no revision. If unset, it starts empty at once and then reports BackupExists. On a running cluster, Ignore ends that report. With Restore or Wait, volumes that a backup tool has recreated serve only if they have everything that the backups have.
+   * What a cluster without volumes does if the destination already holds backups under its namespace and name. Wait (the default) waits for your decision, Restore restores the newest data, and Ignore starts as if there were none. The cluster does not start until the destination has been read, and it reuses no revision. Unless this is Ignore, a cluster that resumes from volumes or takes over another etcd waits if the backups have later writes. On a running cluster, Ignore gives up the backups of other clusters.
    */
   ifExists?: EtcdClusterBackupIfExists;
   /**
@@ -1029,7 +1029,7 @@ export interface EtcdClusterBootstrapRestore {
   source: EtcdClusterBootstrapRestoreSource;
 }
 /**
- * Initial data of the cluster. It is read only at bootstrap, after which it can be removed but not changed. If unset, spec.backup.ifExists decides, and by default the cluster starts empty.
+ * Initial data of the cluster. It is read only at bootstrap, after which it can be removed but not changed. If unset, the cluster starts empty, unless it finds backups or volumes under its name.
  */
 export interface EtcdClusterBootstrap {
   /**
@@ -1366,7 +1366,7 @@ export interface EtcdClusterStorage {
    */
   replaceVolumes?: boolean;
   /**
-   * What a new cluster does if the namespace has volumes of an etcd StatefulSet with the same name, such as data-NAME-0. Wait starts no member until you set spec.bootstrap.restore, and Ignore starts empty. If unset, the cluster starts empty and reports VolumesExist.
+   * What a cluster does before it starts if the namespace has volumes of an etcd StatefulSet with the same name, such as data-NAME-0. Wait (the default) waits until you restore or delete them, and Ignore starts without their data. Volumes that are older than the cluster's own do not count.
    */
   ifExists?: EtcdClusterStorageIfExists;
   /**
@@ -2274,7 +2274,7 @@ export interface EtcdClusterSpec {
    */
   backup?: EtcdClusterBackup;
   /**
-   * Initial data of the cluster. It is read only at bootstrap, after which it can be removed but not changed. If unset, spec.backup.ifExists decides, and by default the cluster starts empty.
+   * Initial data of the cluster. It is read only at bootstrap, after which it can be removed but not changed. If unset, the cluster starts empty, unless it finds backups or volumes under its name.
    */
   bootstrap?: EtcdClusterBootstrap;
   /**

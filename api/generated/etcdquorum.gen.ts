@@ -851,7 +851,7 @@ export interface EtcdQuorumBackupDestination {
   encryption?: EtcdQuorumBackupDestinationEncryption;
 }
 /**
- * The backups to look for before bootstrap, and to compare recreated volumes with. Set only with ifExists or restore.
+ * The backups to look for before bootstrap, and to compare existing data with before it serves.
  */
 export interface EtcdQuorumBackup {
   /**
@@ -1495,7 +1495,7 @@ export interface EtcdQuorumSpec {
    */
   restore?: EtcdQuorumRestore;
   /**
-   * The backups to look for before bootstrap, and to compare recreated volumes with. Set only with ifExists or restore.
+   * The backups to look for before bootstrap, and to compare existing data with before it serves.
    */
   backup?: EtcdQuorumBackup;
   /**
@@ -1709,7 +1709,7 @@ export interface EtcdQuorumReturning {
   deletedAt: string;
 }
 /**
- * The data in the destination that the cluster starts from, or that its recreated volumes must have. It takes precedence over spec.restore.
+ * The data in the destination that the cluster starts from, or that its existing data must have. It takes precedence over spec.restore.
  */
 export interface EtcdQuorumBackupSearchSource {
   /**
@@ -1740,7 +1740,7 @@ export interface EtcdQuorumBackupSearchParent {
   revision: string;
 }
 /**
- * The result of the last search for this cluster's backups, before bootstrap or before recreated volumes serve.
+ * The result of the last search for this cluster's backups, before bootstrap or before existing data serves.
  */
 export interface EtcdQuorumBackupSearch {
   /**
@@ -1764,7 +1764,7 @@ export interface EtcdQuorumBackupSearch {
    */
   message: string;
   /**
-   * The data in the destination that the cluster starts from, or that its recreated volumes must have. It takes precedence over spec.restore.
+   * The data in the destination that the cluster starts from, or that its existing data must have. It takes precedence over spec.restore.
    */
   source?: EtcdQuorumBackupSearchSource;
   /**
@@ -2851,15 +2851,15 @@ export interface EtcdQuorumStatus {
    */
   missingMembers?: string[];
   /**
-   * PersistentVolumeClaims of a previous etcd with this name, whose data the cluster does not have.
+   * PersistentVolumeClaims of a previous etcd with this name, about which the cluster awaits a decision.
    */
   previousVolumes?: string[];
   /**
-   * The result of the last search for this cluster's backups, before bootstrap or before recreated volumes serve.
+   * The result of the last search for this cluster's backups, before bootstrap or before existing data serves.
    */
   backupSearch?: EtcdQuorumBackupSearch;
   /**
-   * When writes were blocked, in order to close the archive or because the backups are ahead of recreated volumes. Cleared when the cluster resumes.
+   * When writes were blocked, in order to close the archive or because there may be newer data than the volumes have. Cleared when the cluster resumes.
    */
   writesBlockedAt?: string;
   /**

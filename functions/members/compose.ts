@@ -292,9 +292,9 @@ const pendingTakeover = (request: RunFunctionRequest, { name, status }: Cluster)
     ? observedQuorum(request)?.spec.takeover
     : undefined;
 
-/** For the same reason as `snapshotFirst`, the EtcdQuorum names the store that has to be searched before bootstrap. */
-const backupSpec = ({ spec: { bootstrap, backup } }: Cluster): EtcdQuorum['spec']['backup'] =>
-  backup === undefined || (backup.ifExists ?? bootstrap?.restore) === undefined
+/** For the same reason as `snapshotFirst`, the EtcdQuorum names the stores to read before the cluster starts. */
+const backupSpec = ({ spec: { backup } }: Cluster): EtcdQuorum['spec']['backup'] =>
+  backup === undefined
     ? undefined
     : {
         destination: backup.destination,

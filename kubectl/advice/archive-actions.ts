@@ -67,7 +67,7 @@ const fixDestination: ActionBuilder = editField(
 const keepVolumes: ActionBuilder = editField(
   'ignoreBackups',
   'spec.backup.ifExists to Ignore',
-  'only to serve the recreated volumes and give up any later writes in the backups, set',
+  'only to keep the existing data and give up any later writes in the backups, set',
 );
 
 /** A cluster that starts from its own backups has no source in its spec that could be corrected. */

@@ -65,6 +65,8 @@ export const withGaps = (windows: readonly ArchiveWindow[]): ArchiveSpan[] =>
     return [own, { ...gap, restorable: false }];
   });
 
-/** Whether volumes that a backup tool has recreated are kept from serving until they match the backups. */
+/** Whether existing data is kept from serving, or from being taken over, until it matches the backups. */
 export const isComparingVolumes = ({ quorum }: ObservedCluster): boolean =>
-  ['searchNewerBackups', 'compareWithBackups'].includes(ifKnown(quorum)?.status?.decision?.rule ?? '');
+  ['searchNewerBackups', 'compareWithBackups', 'compareOldMembers'].includes(
+    ifKnown(quorum)?.status?.decision?.rule ?? '',
+  );

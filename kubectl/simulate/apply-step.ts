@@ -1,6 +1,6 @@
 /** Computes the state of a cluster after a step has succeeded. A membership change is applied as a single step. */
 
-import { incarnationName } from '../../api/names.ts';
+import { ANNOTATIONS, incarnationName } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { known } from '../../runtime/core/cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedPod } from '../../runtime/core/cluster/observed.ts';
@@ -158,7 +158,7 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
     case 'SetBudget':
       return observed.quorum === undefined ? undefined : withBudget(observed, step.minAvailable);
     case 'WriteMetadata': {
-      const uids = new Set([...step.pods, ...step.volumes].map(({ uid }) => uid));
+      const uids = new Set(step.pods.map(({ uid }) => uid));
       return mapMembers(observed, ({ templateHash, restartHash, spec, ...member }) => {
         const forPod = {
           metadata: metadataRecord(spec.template.metadata),
@@ -171,7 +171,11 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
           ...member,
           ...{ templateHash, restartHash, spec },
           pods: member.pods.map((pod) => (uids.has(pod.uid) ? { ...pod, ...forPod } : pod)),
-          volumes: member.volumes.map((volume) => (uids.has(volume.uid) ? { ...volume, ...forVolume } : volume)),
+          volumes: member.volumes.map((volume) => {
+            const patch = step.volumes.find(({ uid }) => uid === volume.uid);
+            const stoppedAt = patch?.annotations[ANNOTATIONS.stoppedAt] ?? undefined;
+            return patch === undefined ? volume : { ...volume, ...(stoppedAt === undefined && forVolume), stoppedAt };
+          }),
         };
       });
     }

@@ -70,7 +70,8 @@ export const describeStep = (
     case 'ResizePod':
       return [{ do: 'ResizeMember', member: step.member }];
     case 'WriteMetadata':
-      return [{ do: 'WriteMetadata' }];
+      // A paused cluster gets only the operator's own mark on its volumes.
+      return observed.quorum?.spec.replicas === 0 ? [] : [{ do: 'WriteMetadata' }];
     case 'Downgrade':
       return [{ do: step.action === 'enable' ? 'PrepareDowngrade' : 'CancelDowngrade' }];
     case 'EnableAuth':

@@ -145,10 +145,7 @@ const waysBeforeBootstrap = (backups: StoredBackups, points: readonly Point[], c
   const source = restore && uriOf(restore.source);
   const hasSource = restore !== undefined;
   const planned = decideStart(backups, omitUndefined({ ifExists, source, replaces: restore?.replaces }));
-  const start =
-    ifExists === undefined && !hasSource
-      ? `${observed.name} starts empty, because spec.backup.ifExists is not set`
-      : `${planned.from === 'undecided' ? `${observed.name} waits for your decision: ` : ''}${planned.message}`;
+  const start = `${planned.from === 'undecided' ? `${observed.name} waits for your decision: ` : ''}${planned.message}`;
   const automatic = decideStart(backups, { ifExists: 'Restore' });
   const newest = 'history' in automatic ? automatic.history.clusterID : undefined;
   const isUndecided = planned.from === 'undecided';

@@ -133,7 +133,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
   const [membership, retained, previousVolumes, hasLocalVolume, history, owners] = await Promise.all([
     fetchMemberList(ctx, cluster, queryable, signal),
     observeRetainedVolumes(ctx, cluster, quorum, signal),
-    observePreviousVolumes(ctx, cluster, quorum, signal),
+    observePreviousVolumes(ctx, cluster, quorum, members, signal),
     observeLocalVolume(ctx, cluster, quorum?.status.voters ?? [], members, signal),
     observeCompaction(ctx, cluster, pods, signal),
     observeEtcdClusterAndNamespace(ctx, cluster, mustReadEtcdCluster({ members, quorum, budget, restores }), signal),

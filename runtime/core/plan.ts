@@ -42,6 +42,7 @@ import { bringBack, deleteExpired } from './deletion/undelete.ts';
 import type { Attempts, Evaluation, Phase, PlannedRule, Setback } from './evaluate.ts';
 import { evaluate } from './evaluate.ts';
 import { closeArchive, reopenArchive } from './lineage/closing.ts';
+import { compareOldMembers } from './lineage/compare-old-members.ts';
 import { compareWithBackups, searchNewerBackups } from './lineage/compare-volumes.ts';
 import { searchBackups } from './lineage/search-rule.ts';
 import { commitEntry } from './members/commit-entry.ts';
@@ -154,7 +155,7 @@ export const PHASES: readonly Phase[] = [
     labelOldPods,
     // Until the user confirms a takeover, the rules below must neither bootstrap a cluster nor search for data that is
     // held by another operator's members.
-    takeOver,
+    takeOver: { ...takeOver, guards: { compareOldMembers } },
     // While another operator's members carry this cluster's label, the rules below must neither bootstrap a cluster nor
     // report it as lost.
     foreignMembers,

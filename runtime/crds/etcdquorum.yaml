@@ -209,7 +209,7 @@ spec:
                             clusterID: {type: string, maxLength: 16, pattern: '^[0-9a-f]+$', description: "The etcd cluster ID whose history is restored; each restore or recovery starts a new one. For the cluster's own archive, defaults to the ID that is being replaced. Otherwise it is required if several histories contain the time or revision, or if none replaces all the others."}
                 backup:
                   type: object
-                  description: The backups to look for before bootstrap, and to compare recreated volumes with. Set only with ifExists or restore.
+                  description: The backups to look for before bootstrap, and to compare existing data with before it serves.
                   required: [destination]
                   properties:
                     ifExists: {type: string, enum: [Restore, Wait, Ignore], description: What to do if there are any.}
@@ -907,10 +907,10 @@ spec:
                   type: array
                   maxItems: 9
                   items: {type: string}
-                  description: PersistentVolumeClaims of a previous etcd with this name, whose data the cluster does not have.
+                  description: PersistentVolumeClaims of a previous etcd with this name, about which the cluster awaits a decision.
                 backupSearch:
                   type: object
-                  description: The result of the last search for this cluster's backups, before bootstrap or before recreated volumes serve.
+                  description: The result of the last search for this cluster's backups, before bootstrap or before existing data serves.
                   required: [request, at, message]
                   properties:
                     request: {type: string, description: Fingerprint of the settings that the result applies to.}
@@ -920,7 +920,7 @@ spec:
                     message: {type: string, description: Human-readable details.}
                     source:
                       type: object
-                      description: The data in the destination that the cluster starts from, or that its recreated volumes must have. It takes precedence over spec.restore.
+                      description: The data in the destination that the cluster starts from, or that its existing data must have. It takes precedence over spec.restore.
                       properties:
                         path: {type: string, description: "Key of a snapshot, after PREFIX/NAMESPACE/CLUSTER. Unset for the archive."}
                         clusterID: {type: string, description: ID of the etcd cluster that the data came from. Unset for an empty database.}
@@ -937,7 +937,7 @@ spec:
                         properties:
                           clusterID: {type: string, description: etcd cluster ID.}
                           revision: {type: string, description: Last stored revision.}
-                writesBlockedAt: {type: string, format: date-time, description: 'When writes were blocked, in order to close the archive or because the backups are ahead of recreated volumes. Cleared when the cluster resumes.'}
+                writesBlockedAt: {type: string, format: date-time, description: 'When writes were blocked, in order to close the archive or because there may be newer data than the volumes have. Cleared when the cluster resumes.'}
                 restored:
                   type: object
                   description: The snapshot that this cluster was bootstrapped from.

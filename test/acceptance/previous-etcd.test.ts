@@ -14,42 +14,37 @@ import { openTerminal, type Terminal } from './plugin/terminal.ts';
 const until = (ns: TestNamespace, name: string, type: string, wanted: Parameters<typeof condition>[2]) =>
   condition(() => getCluster(ns, name), type, wanted, TAKEOVER_WAIT);
 
-const followAdvice = async (terminal: Terminal, cluster: string, start: string, flags = ''): Promise<void> => {
+const followAdvice = async (terminal: Terminal, cluster: string, start: string): Promise<void> => {
   const { output } = await terminal.run(`kubectl etcd explain ${cluster}`);
   console.log(output);
   const command = output.split('\n').find((line) => line.trim().startsWith(start)) ?? assert.fail(output);
-  await terminal.type(`${command.trim()}${flags}`, /./);
+  await terminal.type(command.trim(), /./);
 };
 
-for (const [storage, type, command, flags] of [
-  [{ ifExists: 'Wait' }, 'Stalled', 'kubectl patch', ''],
-  [{}, 'Degraded', 'kubectl etcd restore', ' --yes'],
-] as const) {
-  test(
-    `a cluster that is ${type} beside the volumes of a previous etcd gets their data`,
-    inNamespace('previous', async (ns, t) => {
-      const terminal = await openTerminal(ns, t);
-      await startPlain(ns, terminal);
-      await eventually('etcd accepts a write', () =>
-        ns.kubectl(['exec', 'mydb-0', '--', 'etcdctl', 'put', 'key', 'kept']),
-      );
-      await ns.kubectl(['label', 'pvc', '--all', 'app.kubernetes.io/name=etcd']);
-      await ns.kubectl(['delete', 'statefulset,service,pdb', '--all', '--cascade=foreground'], { timeoutMs: 300_000 });
+test(
+  'a cluster that waits beside the volumes of a previous etcd gets their data',
+  inNamespace('previous', async (ns, t) => {
+    const terminal = await openTerminal(ns, t);
+    await startPlain(ns, terminal);
+    await eventually('etcd accepts a write', () =>
+      ns.kubectl(['exec', 'mydb-0', '--', 'etcdctl', 'put', 'key', 'kept']),
+    );
+    await ns.kubectl(['label', 'pvc', '--all', 'app.kubernetes.io/name=etcd']);
+    await ns.kubectl(['delete', 'statefulset,service,pdb', '--all', '--cascade=foreground'], { timeoutMs: 300_000 });
 
-      await ns.apply(etcdCluster('mydb', { replicas: 1, version: OLDER_VERSION, storage }));
-      const { message } = await until(ns, 'mydb', type, { status: 'True', reason: 'VolumesExist' });
-      assert.match(message ?? '', /data-mydb-0, data-mydb-1, data-mydb-2/);
-      assert.equal((await podsOf(ns, 'mydb')).length, type === 'Stalled' ? 0 : 1);
-      await using reader = await createDocsRunner(ns);
-      const names = { OWNER: '1001', VOLUME: 'data-mydb-0' };
-      await reader.follow('guides/disaster-recovery.md', 'Volumes of a previous etcd', { names });
-      await followAdvice(terminal, 'mydb', command, flags);
-      await ready(ns, 'mydb', TAKEOVER_WAIT);
-      await until(ns, 'mydb', 'Degraded', { status: 'False' });
-      await terminal.type('kubectl etcd ctl mydb -- get key', /kept/);
-    }),
-  );
-}
+    await ns.apply(etcdCluster('mydb', { replicas: 1, version: OLDER_VERSION }));
+    const { message } = await until(ns, 'mydb', 'Stalled', { status: 'True', reason: 'VolumesExist' });
+    assert.match(message ?? '', /data-mydb-0, data-mydb-1, data-mydb-2/);
+    assert.deepEqual(await podsOf(ns, 'mydb'), []);
+    await using reader = await createDocsRunner(ns);
+    const names = { OWNER: '1001', VOLUME: 'data-mydb-0' };
+    await reader.follow('guides/disaster-recovery.md', 'Volumes of a previous etcd', { names });
+    await followAdvice(terminal, 'mydb', 'kubectl patch');
+    await ready(ns, 'mydb', TAKEOVER_WAIT);
+    await until(ns, 'mydb', 'Degraded', { status: 'False' });
+    await terminal.type('kubectl etcd ctl mydb -- get key', /kept/);
+  }),
+);
 
 test(
   'adopted members get their DNS names back after a chart has changed their Service and peer Certificate',

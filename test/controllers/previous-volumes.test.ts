@@ -1,4 +1,4 @@
-/** A new cluster beside the volumes of a StatefulSet that ran etcd under the same name. */
+/** A cluster that starts beside the volumes of a StatefulSet that ran etcd under the same name. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { isPreviousVolume } from '../../runtime/core/bootstrap/previous-volumes.ts';
@@ -13,11 +13,11 @@ const putVolumes = ({ store }: Harness): void => {
     store.put(resources.persistentvolumeclaims, { metadata: { name, namespace: NAMESPACE, labels } });
 };
 
-const start = async (t: TestContext, storage: object = {}): Promise<Harness> => {
+const start = async (t: TestContext): Promise<Harness> => {
   const harness = createHarness();
   t.after(() => harness.close());
   putVolumes(harness);
-  harness.apply({ replicas: 1, storage });
+  harness.apply({ replicas: 1 });
   await harness.advance(120_000);
   return harness;
 };
@@ -46,34 +46,54 @@ test('only the volumes of an etcd StatefulSet with the same name count', () => {
     assert.equal(isPreviousVolume(cluster, { name, labels: labelled ? labels : {} }), expected, name);
 });
 
-test('a cluster that started empty reports them until they are deleted', async (t) => {
+const assertWaits = (harness: Harness): void =>
+  assert.deepEqual(
+    [reasonIfTrue(harness, 'Stalled'), reasonIfTrue(harness, 'Available'), harness.quorum?.status?.previousVolumes],
+    ['VolumesExist', undefined, NAMES],
+  );
+
+const pauseAndResume = async (harness: Harness, meanwhile: () => void = () => undefined): Promise<void> => {
+  harness.edit({ replicas: 0 });
+  await harness.advance(60_000);
+  meanwhile();
+  harness.edit({ replicas: 1 });
+  await harness.advance(120_000);
+};
+
+test('no member starts until they are deleted', async (t) => {
   const harness = await start(t);
-  assert.equal(reasonIfTrue(harness, 'Degraded'), 'VolumesExist');
-  assert.deepEqual(harness.quorum?.status?.previousVolumes, NAMES);
-  assert.equal(harness.events.filter(({ reason }) => reason === 'VolumesExist').length, 1);
+  assertWaits(harness);
+  assert.deepEqual(harness.pods, []);
   for (const name of NAMES)
     harness.store.forceRemove({ resource: resources.persistentvolumeclaims, namespace: NAMESPACE, name });
   await assertHealthy(harness);
 });
 
-test('Ignore ends the report', async (t) => {
+test('a cluster that was told to ignore them resumes beside them without being told again', async (t) => {
   const harness = await start(t);
   harness.edit({ storage: { ifExists: 'Ignore' } });
   await assertHealthy(harness);
+  harness.edit({ storage: { ifExists: null } });
+  await pauseAndResume(harness);
+  await assertHealthy(harness);
 });
 
-test('with Wait, no member starts until the user has decided', async (t) => {
-  const harness = await start(t, { ifExists: 'Wait' });
-  assert.equal(reasonIfTrue(harness, 'Stalled'), 'VolumesExist');
-  assert.deepEqual([harness.quorum?.status?.previousVolumes, harness.pods.length], [NAMES, 0]);
+test('a paused cluster serves no client after another etcd has taken its name, until the user decides', async (t) => {
+  const harness = createHarness();
+  t.after(() => harness.close());
+  harness.apply({ replicas: 1 });
+  await harness.settled();
+  await pauseAndResume(harness, () => putVolumes(harness));
+  assertWaits(harness);
+  await assert.rejects(harness.put('key', 'forked'));
   harness.edit({ storage: { ifExists: 'Ignore' } });
   await assertHealthy(harness);
 });
 
-test('a cluster that has its own data neither waits nor reports them', async (t) => {
+test('a running cluster neither waits nor reports them', async (t) => {
   const harness = createHarness();
   t.after(() => harness.close());
-  harness.apply({ replicas: 1, storage: { ifExists: 'Wait' } });
+  harness.apply({ replicas: 1 });
   await harness.settled();
   putVolumes(harness);
   harness.remove(resources.etcdquorums, 'demo');

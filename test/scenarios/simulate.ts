@@ -637,6 +637,7 @@ const observedVolume = (sim: Simulation, volume: SimVolume): ObservedVolume => (
   memberID: volume.memberID,
   revisionFloor: volume.floor,
   ...(volume.recreated === true ? { unserved: 'recreated' } : {}),
+  stoppedAt: volume.stoppedAt,
   namespace: NAMESPACE,
   metadata: volume.metadata,
   createdWith: volume.createdWith,
@@ -917,6 +918,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
           volume.clusterID = clusterID;
           volume.memberID = memberID;
           volume.recreated = undefined;
+          volume.stoppedAt = undefined;
           volume.floor = volume.floor !== undefined && volume.floor > revision ? volume.floor : revision;
           yield;
         }
@@ -1106,7 +1108,9 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
         const object = [...sim.pods, ...sim.volumes].find((object) => object.uid === uid);
         const member = labels[LABELS.member];
         if (object !== undefined && typeof member === 'string') object.member = member;
-        if (Object.keys(annotations).length === 0) continue;
+        if (object !== undefined && ANNOTATIONS.stoppedAt in annotations)
+          Object.assign(object, { stoppedAt: annotations[ANNOTATIONS.stoppedAt] ?? undefined });
+        if (!(ANNOTATIONS.metadata in annotations)) continue;
         const written = (key: string): string => annotations[key] ?? '';
         if (object !== undefined) object.metadata = written(ANNOTATIONS.metadata);
         if (object !== undefined && 'templateHash' in object) {
@@ -1294,7 +1298,7 @@ function* executeStep(sim: Simulation, decision: Decision): Generator<void, Caus
       for (const { uid } of step.volumes) {
         const clusterUID = sim.quorum?.status.clusterUID;
         for (const { until: _, of: __, ...volume } of sim.retained.filter((retained) => retained.uid === uid)) {
-          sim.volumes.push({ ...volume, clusterUID });
+          sim.volumes.push({ ...volume, clusterUID, stoppedAt: new Date(sim.now).toISOString() });
         }
         sim.retained = sim.retained.filter((volume) => volume.uid !== uid);
         yield;

@@ -78,6 +78,7 @@ export type SimVolume = {
   floor: bigint | undefined;
   /** A backup tool has recreated it, and no member has served from it since. */
   recreated?: true | undefined;
+  stoppedAt?: string | undefined;
   metadata: string;
   disk: Disk | undefined;
 };

@@ -418,7 +418,7 @@ describe('kubectl etcd plan, on a cluster of its own', () => {
   it('says what a new cluster does about earlier backups', async () => {
     const backup = { schedule: '@daily', destination: { pvc: { claimName: 'backups' } } };
     for (const [ifExists, expected] of [
-      [undefined, /starts empty even if its destination holds backups/],
+      [undefined, /it waits for your decision/],
       ['Restore', /it restores the newest data/],
       ['Wait', /it waits for your decision/],
       ['Ignore', /starts empty and gives up any backups/],
@@ -427,6 +427,14 @@ describe('kubectl etcd plan, on a cluster of its own', () => {
         (await planFile({ backup: { ...backup, ...(ifExists && { ifExists }) } })).output.replaceAll(/\s+/g, ' '),
         expected,
       );
+  });
+
+  it('says that a paused cluster reads its backups before it resumes', async () => {
+    await bootstrap({ backup: { schedule: '@daily', destination: { pvc: { claimName: 'backups' } } } });
+    assert.doesNotMatch((await runPlan(`${CLUSTER} replicas=0`)).output, /BackupExists/);
+    harness.edit({ replicas: 0 });
+    await harness.advance(60_000);
+    assert.match((await runPlan(`${CLUSTER} replicas=3`)).output, /BackupExists/);
   });
 
   it('resumes a cluster whose writes were blocked to close its archive', async () => {

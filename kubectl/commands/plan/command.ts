@@ -7,7 +7,7 @@ import type { PodSpec } from 'kubernetes-types/core/v1.js';
 import { MAX_GROWN_QUOTA, quotaForVolume } from '../../../api/default-quota.ts';
 import type { EtcdCluster, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
-import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
+import type { EtcdQuorum, EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
 import { withoutDefaultIDs } from '../../../api/user-ids.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
@@ -155,11 +155,14 @@ const describeStart = (ifExists: string | undefined, hasSource: boolean): string
     const repeated = ifExists === 'Restore' ? ', or restores that data if the source has been restored before' : '';
     return `${first}. If spec.bootstrap.restore would discard other data there, it waits with BackupExists${repeated}. ${list}`;
   }
-  if (ifExists === undefined)
-    return `spec.backup.ifExists is not set, so the cluster starts empty even if its destination holds backups. ${list}`;
   const then = ifExists === 'Restore' ? 'it restores the newest data' : 'it waits for your decision with BackupExists';
   return `${first}. If that holds backups, ${then}; otherwise it starts empty. ${list}`;
 };
+
+const describeComparison = ({ backup }: EtcdQuorumSpec | EtcdClusterSpec): string[] =>
+  backup === undefined || backup.ifExists === 'Ignore'
+    ? []
+    : ['the members start once the backups have been read, and wait with BackupExists if those have later writes'];
 
 /** Builds the plan for an EtcdCluster that has no bootstrapped cluster yet. `isKnown` is set if it is already applied. */
 const planNewCluster = async (
@@ -185,7 +188,8 @@ const planNewCluster = async (
     if (resumed.stops !== undefined) return { outcome: 'Stops', ...plain, ...resumed };
     const remarks = [
       ...(desired.bootstrap?.restore === undefined ? [] : [RESTORE_WITH_VOLUMES]),
-      `to ${quorum.spec.restore === undefined && (backup?.ifExists ?? 'Ignore') === 'Ignore' ? 'start empty' : 'start from a backup'} instead, first delete the PersistentVolumeClaims with the label ${LABELS.retained}=${name}`,
+      ...describeComparison(quorum.spec),
+      `to ${quorum.spec.restore === undefined && (backup === undefined || backup.ifExists === 'Ignore') ? 'start empty' : 'start from a backup'} instead, first delete the PersistentVolumeClaims with the label ${LABELS.retained}=${name}`,
     ];
     return { outcome: 'Resumes', ...plain, ...resumed, remarks };
   }
@@ -293,6 +297,7 @@ const planEdit = async (
       ...simulation,
       remarks: [
         ...(reverts ? [REVERTS] : []),
+        ...(quorum.spec.replicas === 0 && desired.spec.replicas !== 0 ? describeComparison(desired.spec) : []),
         ...quota.remarks,
         ...remarks,
         ...collectRemarks(simulation, etcdCluster, desired.spec, members.length),

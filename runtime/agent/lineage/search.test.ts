@@ -36,7 +36,8 @@ describe('the search for backups', () => {
     const { clusterID, rows } = await archived(d);
     const restored = await d.search(RESTORE);
     assert.deepEqual([await d.restore(restored.source), restored.parents], [rows, [{ clusterID, revision: '2' }]]);
-    assert.equal((await d.search({ ifExists: 'Wait' })).reason, 'BackupExists');
+    for (const request of [{}, { ifExists: 'Wait' }] as const)
+      assert.equal((await d.search(request)).reason, 'BackupExists');
     const ignored = await d.search({ ifExists: 'Ignore' });
     assert.deepEqual(
       [await d.restore(ignored.source), ignored.bump, ignored.parents],
@@ -105,23 +106,36 @@ describe('the search for backups', () => {
     await assert.rejects(d.restore(undefined), /several histories: set archive.clusterID to "c1" .* or "c3"/);
   });
 
-  test('tells recreated volumes how far their own line reaches, and stores nothing', async () => {
+  test('tells existing data how far their own line reaches, and stores nothing', async () => {
     await using d = await openDestination();
     const cluster = await archived(d);
     const { clusterID } = cluster;
     const end = async () => (await d.search({ ...RESTORE, resumes: clusterID }, assert.fail)).source;
-    await archived(d, { first: 5e10 });
-    assert.deepEqual(await end(), { clusterID, revision: '2' }, 'an unrelated history does not count');
+    await archived(d);
+    assert.deepEqual(await end(), { clusterID, revision: '2' }, 'an unrelated history that is not ahead');
     d.write(cluster);
     await d.snapshot(cluster);
     const stored = d.objects.size;
     assert.deepEqual([await end(), d.objects.size], [{ clusterID, revision: '3' }, stored]);
-    assert.equal((await d.search({ resumes: 'ff' })).source, undefined);
 
     const successor = await archived(d, { first: 2e10, ancestry: { parents: [{ clusterID, revision: '3' }] } });
     assert.equal((await end())?.clusterID, successor.clusterID);
     await d.claimOf({ ...cluster, uid: 'recreated' }).acquire();
     assert.equal((await end())?.clusterID, successor.clusterID, 'also once their archiver has started');
+  });
+
+  test('counts an unrelated history only if it is ahead of the existing data, and was not given up', async () => {
+    await using d = await openDestination();
+    const other = await archived(d, { first: 500 });
+    const end = async (resumes: string, reached: string) => (await d.search({ resumes, reached })).source?.clusterID;
+    assert.equal(await end('ff', '1'), other.clusterID);
+    assert.equal(
+      await end('ff', '1000000000'),
+      undefined,
+      'a cluster that was restored from it has stored nothing yet',
+    );
+    const { clusterID } = await archived(d, { ancestry: { parents: [{ clusterID: other.clusterID, revision: '1' }] } });
+    assert.equal(await end(clusterID, '1'), clusterID);
   });
 
   test('orders the histories of earlier releases by their writer, and asks if they have none in common', async () => {

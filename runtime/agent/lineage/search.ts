@@ -1,6 +1,6 @@
 /**
  * `agent search`: finds out what a cluster without volumes starts from, and reserves its revisions. For a cluster with
- * recreated volumes, it only reads how far the backups reach.
+ * existing data, it only reads how far the backups reach.
  */
 import { hash } from 'node:crypto';
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
@@ -131,8 +131,8 @@ const toReport = (
   };
 };
 
-const reportEnd = ({ histories }: ReadBackups, clusterID: string): SearchReport => {
-  const end = findEndOfLine(histories, clusterID);
+const reportEnd = ({ histories }: ReadBackups, clusterID: string, reached: string = '0'): SearchReport => {
+  const end = findEndOfLine(histories, clusterID, BigInt(reached));
   return end === undefined
     ? { message: `there are no backups of cluster "${clusterID}"` }
     : {
@@ -143,7 +143,7 @@ const reportEnd = ({ histories }: ReadBackups, clusterID: string): SearchReport 
 
 export const search = async (request: SearchRequest, tools: SearchTools): Promise<SearchReport> => {
   const backups = await readBackups(tools.store, request.location, 'all');
-  if (request.resumes !== undefined) return reportEnd(backups, request.resumes);
+  if (request.resumes !== undefined) return reportEnd(backups, request.resumes, request.reached);
   const start = decideStart(backups, request);
   if (start.from === 'undecided') return { reason: 'BackupExists', message: start.message };
   const reservation = await reserveRevisions(request, backups.histories, tools);

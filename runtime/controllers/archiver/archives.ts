@@ -3,7 +3,15 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { ArchiveStatus } from '../../../api/backup/archive.ts';
 import type { EtcdSnapshotSchedule } from '../../../api/generated/etcdsnapshotschedule.gen.ts';
 import { helperSource } from '../../../api/helper-pod.ts';
-import { addressURL, clientAddress, clientURL, incarnationName, inUseSecretName } from '../../../api/names.ts';
+import {
+  addressURL,
+  clientAddress,
+  clientURL,
+  incarnationName,
+  inUseSecretName,
+  LABELS,
+  ROLE_VOTER,
+} from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import {
   archivePending,
@@ -127,9 +135,24 @@ export const isTakingBase = (
 /** The Pod that should run, or else what to do with the present ones and how that affects BackupHealthy. */
 type Desired =
   | { readonly options: ArchiverPodOptions }
-  | { readonly pods: 'none' | 'keep'; readonly condition?: ConditionValue };
+  | { readonly pods: 'none' | 'keep'; readonly condition?: ConditionValue; readonly recheckMs?: number };
 
-const desiredArchiver = ({ ctx, schedule, cluster, settings }: Scope, { damaged }: ArchiveStatus): Desired => {
+/** No watch event announces a member's Pod, and a resumed cluster rejects writes until its archiver runs. */
+const MEMBERS_RECHECK_MS = 1_000;
+
+/**
+ * Whether a first archiver has to wait for the comparison with the backups. It could take a ReadWriteOnce store away
+ * from the search Pod, or reopen a history that a successor has replaced.
+ */
+const awaitsComparison = ({ ctx: { caches }, cluster, pods }: Scope): boolean => {
+  const members = caches.pods.byIndex(clusterKey(cluster));
+  if (pods.length > 0 || members.some(({ metadata }) => metadata.labels?.[LABELS.role] === ROLE_VOTER)) return false;
+  const { clusterID, backupSearch } = caches.quorums.get(cluster.namespace, cluster.name)?.status ?? {};
+  return members.length === 0 || (backupSearch?.source?.clusterID ?? clusterID) !== clusterID;
+};
+
+const desiredArchiver = (scope: Scope, { damaged }: ArchiveStatus): Desired => {
+  const { ctx, schedule, cluster, settings } = scope;
   const { caches, agentImage, installation } = ctx;
   const { namespace, name } = cluster;
   const { location, flushIntervalMs, keepForMs, disabled } = settings;
@@ -148,6 +171,7 @@ const desiredArchiver = ({ ctx, schedule, cluster, settings }: Scope, { damaged 
     return { pods: 'keep', condition: WAITING_FOR_CLUSTER };
   }
   if (agentImage === undefined) return { pods: 'keep', condition: { status: 'False', ...agentImageUnknown } };
+  if (awaitsComparison(scope)) return { pods: 'keep', recheckMs: MEMBERS_RECHECK_MS };
   const scheme = access.caSecret === undefined ? 'http' : 'https';
   const memberURLs = members.flatMap(({ metadata, status: { incarnation } = {} }) =>
     incarnation === undefined ? [] : clientURL(name, namespace, incarnationName(metadata.name, incarnation), scheme),
@@ -273,7 +297,8 @@ const reconcileEnabled = async (scope: Scope, before: ArchiveStatus): Promise<Re
   return {
     status: isDue ? status : before,
     conditions: [condition, failureCondition(status)].filter((entry) => entry !== undefined),
-    requeueAfterMs: isExpected || pods.length > 0 ? (memory.poll?.at ?? now) + POLL_MS - now : IDLE_RECHECK_MS,
+    requeueAfterMs:
+      isExpected || pods.length > 0 ? (memory.poll?.at ?? now) + POLL_MS - now : (desired.recheckMs ?? IDLE_RECHECK_MS),
     onRecorded: () => {
       if (isDue) memory.written = { at: now, state };
     },

@@ -3,6 +3,7 @@
 import { searchPodName } from '../../../api/names.ts';
 import { known, unknownFromError } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedQuorum, ObservedSearchPod } from '../../core/cluster/observed.ts';
+import { isOutOfService } from '../../core/members/older-data.ts';
 import { isNodeUnavailable } from '../../core/repair/lost-nodes.ts';
 import { resources } from '../../ports/kube.ts';
 import type { ClusterName, ControllerContext } from '../context.ts';
@@ -31,6 +32,15 @@ const observeSearchPod = async (
   };
 };
 
+/** Also true just after `spec.backup` was removed, when a Pod may be left. */
+const maySearch = ({ spec, status }: ObservedQuorum, members: Observed['members']): boolean =>
+  status.clusterID === undefined
+    ? spec.backup !== undefined || (status.bootstrap ?? status.operation) === undefined
+    : spec.replicas > 0 &&
+      members.some(({ volumes }) =>
+        volumes.some((volume) => isOutOfService(volume) && volume.clusterID === status.clusterID),
+      );
+
 export const observeSearchPods = async (
   ctx: ControllerContext,
   { namespace, name: cluster }: ClusterName,
@@ -38,14 +48,7 @@ export const observeSearchPods = async (
   members: Observed['members'],
   signal: AbortSignal,
 ): Promise<Observed['searchPods']> => {
-  const clusterID = quorum?.status.clusterID;
-  const maySearch =
-    clusterID === undefined
-      ? quorum?.spec.backup !== undefined
-      : members.some(({ volumes }) =>
-          volumes.some((volume) => volume.unserved === 'recreated' && volume.clusterID === clusterID),
-        );
-  if (!maySearch) return undefined;
+  if (quorum === undefined || !maySearch(quorum, members)) return undefined;
   // The second Pod may be left from a store that has since been removed from the spec.
   const names = [false, true].map((isSecond) => searchPodName(cluster, isSecond));
   try {

@@ -1,7 +1,9 @@
 /** Executes the steps that search the backup destination, and that block and unblock writes. */
+import { LABELS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { searchPod } from '../../core/lineage/search.ts';
+import { nextToArchiver } from '../../core/snapshots/store-affinity.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { WRITE_BLOCK } from '../../ports/etcd.ts';
 import { isKubeError, isWebhookDown, REJECTION_REASONS, resources } from '../../ports/kube.ts';
@@ -24,8 +26,12 @@ export const startSearch = async (
   const { name, createdFrom } = step;
   const options = { name, namespace, request, createdFrom, member, agentImage, installation };
   const placed = await inheritableSource(kube, namespace, member, searchPod(options).spec, signal);
+  const { items: archivers } =
+    step.location.kind === 'pvc'
+      ? await kube.list(resources.pods, { namespace, labelSelector: LABELS.archiver, signal })
+      : { items: [] };
   try {
-    await kube.create(resources.pods, searchPod({ ...options, member: placed ?? member }), {
+    await kube.create(resources.pods, nextToArchiver(searchPod({ ...options, member: placed ?? member }), archivers), {
       signal,
       fieldManager: FIELD_MANAGER,
     });

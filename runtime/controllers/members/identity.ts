@@ -7,6 +7,7 @@ import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import { ANNOTATIONS, LABELS, ROLE_DIVERTED, ROLE_LEAVING, ROLE_UNVERIFIED, ROLE_VOTER } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
+import { stoppedAnnotation } from '../../core/members/stopped-volumes.ts';
 import { controlledBy, incarnationRefs } from '../../core/pods/member-pod.ts';
 import { hasPodOrVolume } from '../../core/pods/member-predicates.ts';
 import { memberStatus } from '../../core/report/member-report.ts';
@@ -48,9 +49,12 @@ export const adopt = async (stepCtx: StepContext, { clusterUID }: StepOf<'Adopt'
       );
     }
   }
+  // Orphaned members that still have Pods have stayed in service. Otherwise the data may have moved on elsewhere.
+  const hasStopped = observed.members.every((member) => member.pods.every(({ deleting }) => deleting));
   for (const volume of observed.members.flatMap((member) => member.volumes)) {
     if (volume.clusterUID === clusterUID || volume.deleting) continue;
-    await patchVolume(stepCtx, volume, { annotations: { [ANNOTATIONS.clusterUID]: clusterUID } });
+    const stopped = hasStopped && volume.clusterUID !== undefined ? stoppedAnnotation(observed.now) : {};
+    await patchVolume(stepCtx, volume, { annotations: { [ANNOTATIONS.clusterUID]: clusterUID, ...stopped } });
   }
   if (observed.budget !== undefined && observed.budget.controllerUID !== clusterUID) {
     updateCache(
@@ -102,6 +106,7 @@ const openPod = async (stepCtx: StepContext, pod: StepOf<'OpenToClients'>['pods'
         [ANNOTATIONS.clusterID]: pod.clusterID,
         [ANNOTATIONS.memberID]: pod.memberID,
         [ANNOTATIONS.servedUID]: volume.uid,
+        [ANNOTATIONS.stoppedAt]: null,
         [ANNOTATIONS.revisionFloor]: String(pod.revision > floor ? pod.revision : floor),
         ...(clusterUID === undefined ? {} : { [ANNOTATIONS.clusterUID]: clusterUID }),
       },

@@ -1,6 +1,7 @@
 /** Reattaches retained volumes to a recreated cluster, or deletes them when their retention expires. */
 import { ANNOTATIONS, LABELS, memberOfIncarnation } from '../../../api/names.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
+import { stoppedAnnotation } from '../../core/members/stopped-volumes.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
 import { resources } from '../../ports/kube.ts';
 import {
@@ -42,7 +43,11 @@ export const reattachVolumes = async (stepCtx: StepContext, { volumes }: StepOf<
           [LABELS.retained]: null,
           [LABELS.retainedUntil]: null,
         },
-        annotations: { [ANNOTATIONS.retainedMember]: null, [ANNOTATIONS.clusterUID]: clusterUID },
+        annotations: {
+          [ANNOTATIONS.retainedMember]: null,
+          [ANNOTATIONS.clusterUID]: clusterUID,
+          ...stoppedAnnotation(observed.now),
+        },
       }),
     ),
   );

@@ -108,6 +108,7 @@ export const observedVolume = async (
     revisionFloor: parseRevisionFloor(annotation(ANNOTATIONS.revisionFloor)),
     namespace: annotation(ANNOTATIONS.namespace),
     unserved: observeUnserved(volume),
+    stoppedAt: annotation(ANNOTATIONS.stoppedAt),
     requested: spec?.resources?.requests?.storage,
     capacity: status?.capacity?.storage,
     resizeRequestedAt: milliseconds(annotation(ANNOTATIONS.resizeRequestedAt)),

@@ -250,6 +250,8 @@ export type ObservedVolume = {
    * that the data may be from a backup.
    */
   readonly unserved?: 'unrecorded' | 'recreated' | undefined;
+  /** Set from a pause or deletion of the cluster until a member serves from the volume again. */
+  readonly stoppedAt?: string | undefined;
   /** The size that the PersistentVolumeClaim requests, as written: `10Gi`. */
   readonly requested?: string | undefined;
   /** The actual size, which matches `requested` only after an expansion has finished. */
@@ -633,7 +635,7 @@ export type Observed = {
   readonly backups?: readonly StoreLocation[] | undefined;
   /** The volumes of a previous etcd with this name. Absent if there are none, or if they do not matter. */
   readonly previousVolumes?: Fact<readonly string[]> | undefined;
-  /** Only read before the bootstrap of a cluster that has to search its backups, and while it has recreated volumes. */
+  /** Only read before the bootstrap or takeover, and while the cluster returns to service. */
   readonly searchPods?: Fact<readonly ObservedSearchPod[]> | undefined;
   /** Absent if the cluster has no continuous backup. */
   readonly archive?: OwnArchive | undefined;

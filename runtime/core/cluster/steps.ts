@@ -443,6 +443,7 @@ export type Step =
         readonly source?: string;
         readonly replaces?: string;
         readonly resumes?: string;
+        readonly reached?: string;
       };
     }
   /** Deletes such Pods, and records their result if they have one. */
@@ -450,7 +451,7 @@ export type Step =
       readonly do: 'EndSearch';
       readonly pods: readonly ObjectName[];
       readonly result?: Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, 'at'>;
-      /** Set if the search was for a cluster with recreated volumes. */
+      /** Set if the search was for a cluster with existing data. */
       readonly isResuming?: true;
     }
   /** Makes etcd reject all writes, and then records the time. `uri` is the archive that is to be closed, if any. */

@@ -1,13 +1,22 @@
-/** Compares recreated volumes with the cluster's own backups, and asks for a decision if those are ahead. */
+/** Compares the volumes of a cluster that returns to service with its backups, and asks for a decision if needed. */
 
 import type { Reason } from '../../../api/reasons.ts';
+import { describePreviousVolumes, unlistedVolumes } from '../bootstrap/previous-volumes.ts';
 import { allIsolateAlarms } from '../cluster/alarms.ts';
 import { NOTHING, wait } from '../cluster/hold.ts';
-import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
+import { RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isBootstrapped, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { findComparison, leaderRevision, mayBeBehindBackups } from '../members/recreated-volumes.ts';
-import { requireSearch } from './run-search.ts';
+import {
+  findComparison,
+  findLaterVolumes,
+  leaderRevision,
+  mayBeBehindBackups,
+  mayHaveOlderData,
+  returningVolumes,
+} from '../members/older-data.ts';
+import { maxRevision } from '../restore/in-place.ts';
+import { endUnusedSearch, recordBackupsAhead, requireSearch } from './run-search.ts';
 
 const KEEP_VOLUMES = 'set spec.backup.ifExists to Ignore';
 
@@ -15,7 +24,7 @@ const KEEP_VOLUMES = 'set spec.backup.ifExists to Ignore';
 const VALID_MS = { start: Number.POSITIVE_INFINITY, undecided: Number.POSITIVE_INFINITY };
 
 const withAdvice = (failure: string): string =>
-  `${failure.replace(/\.$/, '')}. To serve the recreated volumes without comparing them with the backups, ${KEEP_VOLUMES}`;
+  `${failure.replace(/\.$/, '')}. To serve the volumes without comparing them with the backups, ${KEEP_VOLUMES}`;
 
 /** Why the last search for these volumes keeps them from serving, if it does. */
 export const findSearchProblem = (
@@ -27,10 +36,10 @@ export const findSearchProblem = (
   return { reason: reason as Reason, message: reason === 'BackupExists' ? message : withAdvice(message) };
 };
 
-/** Whether recreated volumes keep the cluster from serving, as opposed to members that are still starting on them. */
+/** Whether the comparison keeps the cluster from serving, as opposed to members that are still starting. */
 export const isCheckingVolumes = (s: ClusterState): boolean => {
   if (!isBootstrapped(s)) return false;
-  if (s.observed.membership.known) return mayBeBehindBackups(s);
+  if (s.observed.membership.known) return mayHaveOlderData(s);
   if (s.occupied.some(({ pod }) => pod?.awaitsFiles === true && !pod.deleting)) return true;
   const comparison = findComparison(s);
   const reason = comparison?.result?.reason;
@@ -44,26 +53,37 @@ export const searchNewerBackups: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
     const comparison = findComparison(s);
-    if (comparison === undefined) {
-      const left = s.observed.searchPods?.known === true ? s.observed.searchPods.value : [];
-      return left.length === 0 ? undefined : { do: 'EndSearch', pods: left.map(named) };
-    }
+    if (comparison === undefined) return endUnusedSearch(s);
     const { backup, request, result } = comparison;
     // A restore in place needs running members, so compareWithBackups asks for the decision.
     if (result?.reason === 'BackupExists') return undefined;
-    const options = { resumes: s.clusterID };
+    const reached = maxRevision(returningVolumes(s).flatMap(({ revisionFloor }) => revisionFloor ?? []));
+    const options = { resumes: s.clusterID, reached: String(reached) };
     const step = requireSearch(s, { backup, request, options, reason: 'Returning', validMs: VALID_MS });
     return step?.do === 'Wait' && step.reason !== 'Returning' ? { ...step, message: withAdvice(step.message) } : step;
   },
 };
 
-const awaitDecision = (s: Listed, message: string): Step => {
+const awaitDecision = (s: Listed, reason: 'BackupExists' | 'VolumesExist', message: string): Step => {
   const isBlocked = s.occupied.some(({ pod }) => pod?.etcd.known === true && pod.etcd.value.writesBlocked === true);
-  if (!isBlocked && allIsolateAlarms(s)) return { do: 'BlockWrites', reason: 'BackupExists' };
+  if (!isBlocked && allIsolateAlarms(s)) return { do: 'BlockWrites', reason };
   const { restoring } = s.quorum.status;
   return restoring === undefined
-    ? { do: 'AskHuman', reason: 'BackupExists', message }
+    ? { do: 'AskHuman', reason, message }
     : wait('Restoring', `EtcdRestore ${restoring.restore} is preparing the data that replaces the volumes`, RETRY_MS);
+};
+
+const decideAboutBackups = (s: Listed): Step => {
+  const result = findComparison(s)?.result;
+  if (result?.reason === 'BackupExists') return awaitDecision(s, 'BackupExists', result.message);
+  const revision = leaderRevision(s);
+  if (result === undefined || result.reason !== undefined || revision === undefined)
+    return wait('Returning', 'the volumes have not been compared with the backups', STARTING_RECHECK_MS);
+  const { cluster, namespace } = s.observed;
+  return recordBackupsAhead(
+    result,
+    `the volumes have cluster "${s.clusterID}" at revision ${revision}, but ${result.message}, so no client is served. To take the backups, run "kubectl etcd restore ${cluster} -n ${namespace}". To keep the volumes and give up the later writes, ${KEEP_VOLUMES}`,
+  );
 };
 
 export const compareWithBackups: Rule<Listed> = {
@@ -71,14 +91,11 @@ export const compareWithBackups: Rule<Listed> = {
   traits: () => ({ rank: 'cause' }),
   whileSuspended: 'report',
   evaluate: (s) => {
-    if (!mayBeBehindBackups(s)) return undefined;
-    const result = findComparison(s)?.result;
-    if (result?.reason === 'BackupExists') return awaitDecision(s, result.message);
-    const revision = leaderRevision(s);
-    if (result === undefined || result.reason !== undefined || revision === undefined)
-      return wait('Returning', 'the recreated volumes have not been compared with the backups', STARTING_RECHECK_MS);
-    const message = `the recreated volumes have cluster "${s.clusterID}" at revision ${revision}, but ${result.message}, so no client is served. To take the backups, restore them with kubectl etcd restore. To keep the volumes and give up the later writes, ${KEEP_VOLUMES}`;
-    // The verdict is recorded, because expiring leases can raise the revision without bringing any data back.
-    return { do: 'EndSearch', pods: [], result: { ...result, reason: 'BackupExists', message } };
+    if (mayBeBehindBackups(s)) return decideAboutBackups(s);
+    const later = findLaterVolumes(s);
+    if (later === undefined) return undefined;
+    if (!later.known) return unlistedVolumes('Returning', later.why);
+    const message = `${describePreviousVolumes(later.value)}, which may be newer than this cluster's, so no client is served. To take that data, restore it with kubectl etcd restore. To keep this cluster's data, set spec.storage.ifExists to Ignore`;
+    return awaitDecision(s, 'VolumesExist', message);
   },
 };

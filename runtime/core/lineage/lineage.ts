@@ -167,18 +167,35 @@ export const extendLineage = (
   };
 };
 
-/** The last history with data in the line that starts with this cluster ID, which may be its own. */
-export const findEndOfLine = (histories: readonly StoredHistory[], clusterID: string): StoredHistory | undefined => {
+/**
+ * The history that existing data must have reached: the last successor, an unrelated history with higher revisions, or
+ * else its own. A cluster starts above the revisions of its ancestors, so those never count, even without a record.
+ *
+ * @param reached a revision that the data is known to have
+ */
+export const findEndOfLine = (
+  histories: readonly StoredHistory[],
+  clusterID: string,
+  reached: bigint,
+): StoredHistory | undefined => {
   const own = histories.find((history) => history.clusterID === clusterID);
   const hasParent = ({ parents }: StoredHistory, id: string): boolean =>
     parents.some((parent) => parent.clusterID === id);
-  // A successor counts even if the archiver of recreated volumes has since made it look like a fork.
+  // A successor counts even if the archiver of the older volumes has since made it look like a fork.
   const succeeds = (other: StoredHistory): boolean =>
     own === undefined
       ? hasParent(other, clusterID)
       : !hasParent(own, other.clusterID) && (hasParent(other, clusterID) || isReplacedBy(own, other));
   const successors = histories.filter((history) => history !== own && hasData(history) && succeeds(history));
-  return findTips(successors)[0] ?? (own !== undefined && hasData(own) ? own : undefined);
+  const isAhead = (other: StoredHistory): boolean =>
+    other !== own &&
+    !(own !== undefined && hasParent(own, other.clusterID)) &&
+    [reached, BigInt(own?.lastRevision ?? 0)].every((revision) => BigInt(other.lastRevision) > revision);
+  return (
+    findTips(successors)[0] ??
+    findTips(histories).find(isAhead) ??
+    (own !== undefined && hasData(own) ? own : undefined)
+  );
 };
 
 /** The newest data that a running cluster neither continues nor has replaced. */

@@ -10,6 +10,7 @@ import type { ObservedSearchPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import type { Recorded } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
+import type { SearchResult } from '../members/older-data.ts';
 import { searchResult } from '../restore/initial-source.ts';
 import { describeCause, NO_REPORT, seedResult } from '../restore/seed-failures.ts';
 import { archiveLocation } from '../store/archive.ts';
@@ -65,8 +66,8 @@ const withoutMovingSource = (report: SearchReport, last: SearchReport | undefine
     : report;
 
 const endSearch = (
-  { quorum, clusterID }: Recorded,
-  request: string,
+  { quorum }: Recorded,
+  { request, options }: Search,
   first: ObservedSearchPod,
   second?: ObservedSearchPod,
 ): Step => {
@@ -78,15 +79,15 @@ const endSearch = (
   const hasFailed =
     report.reason !== undefined && pods.some((pod) => seedResult(pod, readSearchReport).report === undefined);
   const kept = hasFailed ? omitUndefined({ source: last?.source, bump: last?.bump }) : {};
-  return {
-    do: 'EndSearch',
-    pods: pods.map(named),
-    result: { request, ...kept, ...report },
-    ...(clusterID === undefined ? {} : { isResuming: true }),
-  };
+  const step = { do: 'EndSearch', pods: pods.map(named), result: { request, ...kept, ...report } } as const;
+  if (options.resumes === undefined) return step;
+  // Only the search before the bootstrap finds the histories that the cluster continues.
+  const parents = quorum.status.clusterID === undefined ? undefined : quorum.status.backupSearch?.parents;
+  return { ...step, result: { ...step.result, ...omitUndefined({ parents }) }, isResuming: true };
 };
 
-const runSearch = (s: Recorded, { backup, request, options, reason }: Search): Step => {
+const runSearch = (s: Recorded, search: Search): Step => {
+  const { backup, request, options, reason } = search;
   const { quorum, observed } = s;
   const stores = storesOf(backup, observed.cluster);
   if (typeof stores === 'string') return { do: 'AskHuman', reason: 'RestoreRefused', message: stores };
@@ -126,7 +127,7 @@ const runSearch = (s: Recorded, { backup, request, options, reason }: Search): S
   const stuck = running.find(({ problem }) => problem !== undefined);
   if (stuck !== undefined)
     return blocked(second === undefined ? reportOf(stuck) : withAdvice(reportOf(stuck), stuck === second), RETRY_MS);
-  return first === undefined || running.length > 0 ? searching : endSearch(s, request, first, second);
+  return first === undefined || running.length > 0 ? searching : endSearch(s, search, first, second);
 };
 
 /** Returns undefined only while a valid result lets the cluster start. */
@@ -139,3 +140,16 @@ export const requireSearch = (s: Recorded, search: Search): Step | undefined => 
   if (remainingMs <= 0) return runSearch(s, search);
   return last.reason === undefined ? undefined : blocked(last, remainingMs);
 };
+
+/** Deletes the Pods of a search that the spec no longer asks for. */
+export const endUnusedSearch = ({ observed: { searchPods } }: Recorded): Step | undefined =>
+  searchPods?.known === true && searchPods.value.length > 0
+    ? { do: 'EndSearch', pods: searchPods.value.map(named) }
+    : undefined;
+
+/** The verdict is recorded, because later writes, such as expiring leases, raise the revision but bring no data back. */
+export const recordBackupsAhead = (result: SearchResult, message: string): Step => ({
+  do: 'EndSearch',
+  pods: [],
+  result: { ...result, reason: 'BackupExists', message },
+});

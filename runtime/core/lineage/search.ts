@@ -36,8 +36,10 @@ export type SearchRequest = StartRequest & {
   readonly location: StoreLocation;
   /** UID of the EtcdCluster. */
   readonly uid: string;
-  /** The cluster ID on recreated volumes. The search then only reports how far the backups of that cluster reach. */
+  /** The cluster ID of existing data. The search then only reports how far the backups reach. */
   readonly resumes?: string;
+  /** A revision that the existing data is known to have. */
+  readonly reached?: string;
 };
 
 export type SearchReport = Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, 'request' | 'at'> & {

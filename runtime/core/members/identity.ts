@@ -16,7 +16,7 @@ import { isLocked, lockConfigText, nextConfig, uncheckedConfig } from '../pods/m
 import { allPods, allVolumes, hasPodOrVolume, isVerifiedStart } from '../pods/member-predicates.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
 import { copiedFrom, copyWarning } from './copied-volumes.ts';
-import { mayBeBehindBackups } from './recreated-volumes.ts';
+import { mayHaveOlderData } from './older-data.ts';
 import { skipsInitialCheck } from './restart.ts';
 
 /** A restore or recovery has taken the members out of service on purpose. */
@@ -185,7 +185,7 @@ export const openToClients: Rule<Bootstrapped> = {
   holdsBack: MEMBERSHIP_AND_CHANGES,
   whileSuspended: unlessReplacingData,
   evaluate: (s) => {
-    if (mayBeBehindBackups(s)) return undefined;
+    if (mayHaveOlderData(s)) return undefined;
     const intact = s.occupied.filter((slot) => !hasWrongData(s, slot));
     const pods = intact.flatMap((slot) => {
       const { pod, entry, identity, memberID, volume } = slot;

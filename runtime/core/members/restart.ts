@@ -11,6 +11,7 @@ import { type MemberConfig, nextConfig, uncheckedConfig } from '../pods/member-c
 import { allPods, checkMemberSpecs, isPodless, isRefused, isTerminal, placement } from '../pods/member-predicates.ts';
 import { isPaused } from '../takeover/state/old-members.ts';
 import { copiedFrom } from './copied-volumes.ts';
+import { markStoppedVolumes } from './stopped-volumes.ts';
 
 /**
  * Whether a Pod is all that keeps its deleted volume in existence. Kubernetes removes such a volume only after the Pod
@@ -55,7 +56,8 @@ export const pause: Rule<Bootstrapped> = {
     }
     const pods = podsToPause(s);
     return pods.length === 0
-      ? wait('Paused', 'replicas is 0: identity and volumes are kept, raise replicas to resume')
+      ? (markStoppedVolumes(s) ??
+          wait('Paused', 'replicas is 0: identity and volumes are kept, raise replicas to resume'))
       : { do: 'DeletePods', reason: 'Paused', why: 'replicas is 0', pods };
   },
 };

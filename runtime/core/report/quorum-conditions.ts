@@ -6,7 +6,6 @@ import type { Reason } from '../../../api/reasons.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { foreignServiceWarning, isServedByOthers } from '../bootstrap/foreign-members.ts';
-import { previousVolumesWarning } from '../bootstrap/previous-volumes.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
 import { activeAlarms, isNearQuota } from '../cluster/alarms.ts';
 import { historyWarning } from '../cluster/compaction.ts';
@@ -159,8 +158,6 @@ const progressing = (state: State): ConditionValue => {
 const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefined => {
   const other = s.clusterID !== undefined && serving > 0 ? foreignServiceWarning(s) : undefined;
   if (other !== undefined) return { reason: 'ForeignMembers', message: other };
-  const previous = previousVolumesWarning(s);
-  if (previous !== undefined) return { reason: 'VolumesExist', message: previous };
   // Adopted members have no EtcdMember that could report this.
   const low = isAdopted(s) ? measureAdopted(s).find(({ space }) => isNearQuota(space)) : undefined;
   if (low !== undefined) {

@@ -256,7 +256,7 @@ export const endSearch: EventBuilder<'EndSearch'> = (step) => {
   // The conditions report a result that blocks the start, which may be repeated for days.
   if (step.result === undefined || step.result.reason !== undefined) return undefined;
   return step.isResuming === true
-    ? { type: 'Normal', reason: 'Returning', message: `the volumes were recreated; ${step.result.message}` }
+    ? { type: 'Normal', reason: 'Returning', message: `the backups have been read; ${step.result.message}` }
     : {
         type: step.result.source?.clusterID === undefined ? 'Normal' : 'Warning',
         reason: 'Bootstrapping',
@@ -277,7 +277,7 @@ export const blockWrites: EventBuilder<'BlockWrites'> = (step) => ({
     step.reason === 'Deleting'
       ? 'blocking writes, so that the backups get the final data'
       : step.uri === undefined
-        ? 'blocking writes, because the backups have newer data than the volumes'
+        ? 'blocking writes, because there may be newer data than the volumes have'
         : `blocking writes, so that ${step.uri} can be closed at the final revision`,
 });
 

@@ -73,6 +73,7 @@ const volumePatch = (s: ClusterState, { volume, member, serving }: Slot): readon
   const missing = omitUndefined({
     [ANNOTATIONS.namespace]: serving && volume.namespace === undefined ? s.observed.namespace : undefined,
     [ANNOTATIONS.servedUID]: serving && volume.unserved !== undefined ? volume.uid : undefined,
+    [ANNOTATIONS.stoppedAt]: serving && volume.stoppedAt !== undefined ? null : undefined,
   });
   if (Object.keys(missing).length === 0 && volume.metadata === metadataRecord(wanted)) return [];
   const { labels, annotations } = metadataPatch(volume.metadata, wanted);

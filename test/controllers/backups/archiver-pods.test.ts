@@ -213,6 +213,29 @@ test('the archiver of a paused cluster stops after the members', async () => {
   assert.match(h.health(), /^True/);
 });
 
+test('no archiver starts for a resumed cluster before its members do, or on data that has a successor', async () => {
+  const h = await startArchiving();
+  const { metadata, ...member } = h.base.store.get(podRef('demo-0-abcde')) ?? assert.fail();
+  h.update(resources.etcdquorums, 'demo', { spec: { replicas: 0 } });
+  h.base.store.delete(podRef('demo-0-abcde'));
+  await h.run(60);
+  h.update(resources.etcdquorums, 'demo', { spec: { replicas: 1 } });
+  await h.run(30);
+  assert.deepEqual(h.pods(), []);
+  const found = (clusterID: string): void =>
+    h.update(resources.etcdquorums, 'demo', {
+      status: { clusterID: 'cdf8', backupSearch: { source: { clusterID, revision: '9' } } },
+    });
+  found('b2');
+  const labels = { ...metadata.labels, [LABELS.role]: 'unverified' };
+  h.base.store.put(resources.pods, { ...member, metadata: { name: metadata.name, namespace: NAMESPACE, labels } });
+  await h.run(30);
+  assert.deepEqual(h.pods(), []);
+  found('cdf8');
+  await h.run(5);
+  assert.equal(h.pods().length, 1);
+});
+
 test('two schedules with the same archive get one archiver, with the longer keepFor', async () => {
   const h = await startArchiving();
   const spec = { ...h.base.schedule?.spec, continuous: { keepFor: '30d' } };

@@ -64,7 +64,7 @@ export const LIFECYCLE_CASES = {
     when: 'a previous etcd has left a volume',
     cause: (harness) => {
       putVolume(harness, `data-${CLUSTER}-0`, { app: 'etcd' });
-      harness.apply({ ...ONE, storage: { size: '1Gi', ifExists: 'Wait' } });
+      harness.apply(ONE);
     },
     outcome: WITHOUT_DATA,
   },

@@ -80,6 +80,34 @@ export const disasterScenarios: readonly Scenario[] = [
       assert.deepEqual([quorum?.status?.backupSearch?.message, quorum?.status?.restored], ['no backups', undefined]),
   },
   {
+    name: 'starts no member beside earlier backups if the spec names only their destination',
+    skipCrashes: true,
+    setup: loseCluster,
+    run: async (harness) => {
+      harness.kubelet.setSearchResult({ reason: 'BackupExists', message: 'it holds backups' });
+      harness.apply({ replicas: 1, backup: { destination: backup.destination } });
+      await harness.advance(60_000);
+      assert.deepEqual([conditionOf(harness, 'Stalled'), harness.volumes], ['True BackupExists', []]);
+      harness.kubelet.setSearchResult(found());
+      harness.edit({ backup: { ifExists: 'Restore' } });
+      await harness.settled();
+    },
+    verify: assertRestored,
+  },
+  {
+    name: 'ends the search if spec.backup is removed to start without a store that does not respond',
+    skipCrashes: true,
+    run: async (harness) => {
+      harness.kubelet.holdSeedPods(/-backup-search$/);
+      harness.apply({ replicas: 1, backup });
+      await harness.advance(20_000);
+      assert.notEqual(harness.get(resources.pods, `${CLUSTER}-backup-search`), undefined);
+      harness.edit({ backup: null });
+      await harness.settled();
+    },
+    verify: (harness) => assert.equal(harness.get(resources.pods, `${CLUSTER}-backup-search`), undefined),
+  },
+  {
     name: 'restores the newest backup into a cluster without volumes, which keeps its default quota',
     setup: loseCluster,
     run: async (harness) => {
@@ -231,7 +259,7 @@ export const disasterScenarios: readonly Scenario[] = [
     verify: assertRestored,
   },
   {
-    name: 'gives up starting empty if ifExists is added before the members run',
+    name: 'gives up starting empty if spec.backup is added before the members run',
     skipCrashes: true,
     setup: loseCluster,
     run: async (harness) => {
@@ -262,22 +290,6 @@ export const disasterScenarios: readonly Scenario[] = [
       harness.kubelet.failFetch(URI, undefined);
       await harness.settled();
     },
-  },
-  {
-    name: 'resumes from retained volumes without searching the backups',
-    skipCrashes: true,
-    setup: archiving,
-    run: async (harness) => {
-      harness.kubelet.setSearchResult('Unreachable: list: connection refused');
-      harness.remove(resources.etcdclusters, CLUSTER);
-      await harness.until(
-        ({ etcdCluster, members }) => etcdCluster === undefined && members.length === 0,
-        'it is gone',
-      );
-      harness.apply({ replicas: 3, backup });
-      await harness.settled();
-    },
-    verify: async (harness) => assert.equal(await harness.read('key'), 'archived'),
   },
   {
     name: 'resumes a deleted cluster only if that skips no newly requested restore',

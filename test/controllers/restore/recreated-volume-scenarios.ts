@@ -1,7 +1,6 @@
-/** Scenarios in which a backup tool recreates a cluster's volumes, with data that may be older than its own backups. */
+/** Scenarios in which a cluster returns to service with data that may be older than its own backups. */
 import assert from 'node:assert/strict';
 import { ANNOTATIONS, LABELS, ROLE_VOTER } from '../../../api/names.ts';
-import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { explain } from '../../../kubectl/commands/explain/command.ts';
 import { runAs } from '../../../kubectl/commands/user.fixture.ts';
 import { VELERO_LABEL } from '../../../runtime/core/cluster/recreated.ts';
@@ -11,9 +10,10 @@ import { restoreNamespace } from '../deletion/copies.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
 import type { Scenario } from '../scenario.ts';
 import { condition } from '../security/tls-scenarios.ts';
+import { createStatefulSet, routedPods, TAKEOVER, urlOf } from '../takeover/old-stateful-set.ts';
 import { KEY, URI } from './seeding-scenarios.ts';
 
-const backup = { schedule: '0 2 * * *', destination: { pvc: { claimName: 'backups' } }, ifExists: 'Restore' };
+const backup = { schedule: '0 2 * * *', destination: { pvc: { claimName: 'backups' } } };
 const DOWN = 'Unreachable: list: connection refused';
 
 const reportEnd = (harness: Harness, revision: string, clusterID = harness.quorum?.status?.clusterID ?? '') => ({
@@ -66,6 +66,41 @@ const pause = async (harness: Harness): Promise<void> => {
   harness.edit({ replicas: 0 });
   await harness.until(({ pods }) => pods.length === 0, 'the members have stopped');
 };
+
+const losePods = async (harness: Harness): Promise<void> => {
+  for (const { metadata } of harness.pods) harness.remove(resources.pods, metadata.name);
+  await harness.advance(10_000);
+  await harness.settled();
+};
+
+/** Each way to take a cluster out of service. It returns the action that brings the cluster back. */
+const STOPS: Readonly<Record<string, (harness: Harness) => Promise<() => void>>> = {
+  paused: async (harness) => {
+    const { replicas } = harness.etcdCluster?.spec ?? {};
+    await pause(harness);
+    await harness.advance(1_000);
+    return () => harness.edit({ replicas });
+  },
+  retained: async (harness) => {
+    const { replicas } = harness.etcdCluster?.spec ?? {};
+    harness.remove(resources.etcdclusters, CLUSTER);
+    await harness.until(({ members, pods }) => members.length + pods.length === 0, 'only the volumes remain');
+    return () => harness.apply({ replicas, backup });
+  },
+};
+
+/** Leaves the volumes as an earlier release did. */
+const forgetStop = (harness: Harness): void => {
+  for (const { metadata } of harness.volumes) {
+    harness.change(resources.persistentvolumeclaims, metadata.name, ({ metadata: { annotations } }) => {
+      delete annotations?.[ANNOTATIONS.stoppedAt];
+    });
+  }
+};
+
+/** Another site has restored the backups and gone on. */
+const moveElsewhere = (harness: Harness): void =>
+  harness.kubelet.setSearchResult(reportEnd(harness, '20000000003', 'b2'));
 
 const isOpen = ({ pods }: Harness): boolean =>
   pods.some(({ metadata }) => metadata.labels?.[LABELS.role] === ROLE_VOTER);
@@ -143,7 +178,7 @@ export const recreatedVolumeScenarios: readonly Scenario[] = [
   {
     name: 'serves three older volumes once the user keeps them, also if their Pods were restored with them',
     skipCrashes: true,
-    setup: backedUp({ replicas: 3, backup: { ...backup, ifExists: 'Wait' } }),
+    setup: backedUp({ replicas: 3, backup: { ...backup, ifExists: 'Restore' } }),
     run: async (harness) => {
       await restore(harness, ['older', 'older', 'older'], { withPods: true });
       await awaitDecision(harness);
@@ -205,16 +240,15 @@ export const recreatedVolumeScenarios: readonly Scenario[] = [
     verify: serves('newer'),
   },
   {
-    name: 'serves recreated volumes that have reached the backups, and never compares them again',
+    name: 'serves recreated volumes that have reached the backups, and does not compare them again when their Pods are lost',
     skipCrashes: true,
     setup: backedUp({ replicas: 3 }),
     run: async (harness) => {
       await restore(harness, ['current', 'current', 'older']);
       await harness.settled();
       harness.kubelet.setSearchResult(DOWN);
-      await pause(harness);
-      harness.edit({ replicas: 3, backup: { ifExists: 'Wait' } });
-      await harness.settled();
+      harness.edit({ backup: { ifExists: 'Wait' } });
+      await losePods(harness);
     },
     verify: serves('newer'),
   },
@@ -232,7 +266,7 @@ export const recreatedVolumeScenarios: readonly Scenario[] = [
       harness.store.onChange(() => reported.add(condition(harness, 'Degraded')?.message));
       await harness.advance(60_000);
       assert.deepEqual([reported.size, harness.kubelet.starts.length], [1, starts]);
-      assert.match(await advice(harness), /fix the store or Secret .* only to serve the recreated volumes/);
+      assert.match(await advice(harness), /fix the store or Secret .* only to keep the existing data/);
       harness.kubelet.setSearchResult(behind);
       await harness.settled();
     },
@@ -274,23 +308,166 @@ export const recreatedVolumeScenarios: readonly Scenario[] = [
     },
     verify: serves('older'),
   },
-  ...['Ignore', undefined].map((ifExists) =>
-    needsNoStore(
-      `serves recreated volumes without reading the store if ifExists is ${ifExists ?? 'not set'}`,
-      { backup: omitUndefined({ ...backup, ifExists }) },
-      (harness) => restore(harness, ['older']),
-      'older',
-    ),
+  needsNoStore(
+    'serves recreated volumes without reading the store if ifExists is Ignore',
+    { backup: { ...backup, ifExists: 'Ignore' } },
+    (harness) => restore(harness, ['older']),
+    'older',
   ),
+  needsNoStore('reads no store to give a running cluster its lost Pods', { replicas: 3 }, losePods, 'newer'),
   needsNoStore(
     'reads no store for one recreated volume of three',
     { replicas: 3 },
     async (harness) => {
-      await pause(harness);
+      harness.crashFor(10_000);
+      for (const { metadata } of harness.pods)
+        harness.store.forceRemove({ resource: resources.pods, namespace: NAMESPACE, name: metadata.name });
+      await harness.advance(1_000);
       recreateVolumes(harness, ['current']);
-      harness.edit({ replicas: 3 });
+      await harness.advance(20_000);
     },
     'newer',
   ),
-  needsNoStore('reads no store if only the EtcdCluster is recreated', {}, (harness) => restore(harness, []), 'newer'),
+  ...Object.entries(STOPS).flatMap(([kind, stop]): Scenario[] => [
+    {
+      name: `serves no client from ${kind} volumes after the cluster has moved elsewhere, until the user keeps them`,
+      setup: backedUp({ backup: { ...backup, ifExists: 'Restore' } }),
+      run: async (harness) => {
+        const start = await stop(harness);
+        moveElsewhere(harness);
+        start();
+        await awaitDecision(harness);
+        await assert.rejects(harness.put('key', 'forked'));
+        await keepVolumes(harness);
+      },
+      verify: serves('newer'),
+    },
+    {
+      name: `serves ${kind} volumes whose backups end at their own revision, and then needs no store for lost Pods`,
+      skipCrashes: true,
+      setup: backedUp({ replicas: 3 }),
+      run: async (harness) => {
+        const start = await stop(harness);
+        const searches = harness.steps.get('StartSearch') ?? 0;
+        start();
+        await harness.until(isOpen, 'the members serve');
+        await harness.settled();
+        harness.kubelet.setSearchResult(DOWN);
+        await losePods(harness);
+        assert.deepEqual(
+          [harness.steps.get('StartSearch'), harness.steps.get('BlockWrites')],
+          [searches + 1, undefined],
+        );
+      },
+      verify: serves('newer'),
+    },
+    {
+      name: `starts no member on ${kind} volumes while the store is down, until the user does without it`,
+      skipCrashes: true,
+      setup: backedUp(),
+      run: async (harness) => {
+        const start = await stop(harness);
+        harness.kubelet.setSearchResult(DOWN);
+        const starts = harness.kubelet.starts.length;
+        start();
+        await harness.advance(60_000);
+        const { reason, message = '' } = condition(harness, 'Degraded') ?? {};
+        assert.deepEqual([reason, harness.kubelet.starts.length], ['StoreUnreachable', starts]);
+        assert.match(message, /set spec\.backup\.ifExists to Ignore/);
+        await keepVolumes(harness);
+      },
+      verify: serves('newer'),
+    },
+  ]),
+  {
+    name: 'compares the volumes of a cluster that an earlier release has paused, although its EtcdQuorum is lost',
+    skipCrashes: true,
+    setup: backedUp(),
+    run: async (harness) => {
+      await pause(harness);
+      await harness.advance(1_000);
+      forgetStop(harness);
+      await harness.advance(1_000);
+      moveElsewhere(harness);
+      harness.edit({ replicas: 1 });
+      await awaitDecision(harness);
+      harness.remove(resources.etcdquorums, CLUSTER);
+      await harness.advance(10_000);
+      await awaitDecision(harness);
+      await takeBackups(harness);
+    },
+    verify: serves('newer'),
+  },
+  {
+    name: 'searches again after every pause, also if the cluster has not served in between',
+    skipCrashes: true,
+    setup: backedUp(),
+    run: async (harness) => {
+      await pause(harness);
+      await harness.advance(1_000);
+      const searches = harness.steps.get('EndSearch') ?? 0;
+      harness.edit({ replicas: 1 });
+      await harness.until(({ steps }) => (steps.get('EndSearch') ?? 0) > searches, 'the backups have been read');
+      const opened = harness.steps.get('OpenToClients');
+      await pause(harness);
+      await harness.advance(10_000);
+      assert.equal(harness.steps.get('OpenToClients'), opened);
+      moveElsewhere(harness);
+      harness.edit({ replicas: 1 });
+      await awaitDecision(harness);
+      await keepVolumes(harness);
+    },
+    verify: serves('newer'),
+  },
+  {
+    name: 'compares orphaned volumes whose Pods are gone',
+    skipCrashes: true,
+    setup: backedUp(),
+    run: async (harness) => {
+      moveElsewhere(harness);
+      await restore(harness, []);
+      await awaitDecision(harness);
+      await keepVolumes(harness);
+    },
+    verify: serves('newer'),
+  },
+  {
+    name: 'does not adopt a StatefulSet that is behind the backups, even if its revision then rises, until the user keeps it',
+    setup: createStatefulSet,
+    run: async (harness) => {
+      const { clusterId = '' } = await harness.etcd.clients.dial({ url: urlOf('mydb-0') }).status();
+      harness.kubelet.setSearchResult(reportEnd(harness, '3', clusterId));
+      harness.apply({ takeover: { ...TAKEOVER, clusterID: clusterId }, backup });
+      await harness.until((now) => condition(now, 'Stalled')?.reason === 'BackupExists', 'a decision is due');
+      await harness.etcd.clients.dial({ url: urlOf('mydb-0') }).put('key', Buffer.from('forked'));
+      await harness.advance(600_000);
+      assert.deepEqual([routedPods(harness), harness.quorum?.status?.takingOver], [[], undefined]);
+      assert.match(condition(harness, 'Stalled')?.message ?? '', /remove spec\.takeover .* to Restore\. .* to Ignore/);
+      harness.edit({ backup: { ifExists: 'Ignore' } });
+      await harness.until((now) => routedPods(now).length === 3, 'the members are adopted');
+      // No snapshot controller runs here.
+      harness.edit({ backup: null });
+      await harness.settled();
+    },
+    verify: (harness) => assert.equal(harness.quorum?.status?.takingOver?.inPlace, true),
+  },
+  {
+    name: 'adopts a StatefulSet that has reached the backups, once the store responds',
+    skipCrashes: true,
+    setup: createStatefulSet,
+    run: async (harness) => {
+      const { clusterId = '' } = await harness.etcd.clients.dial({ url: urlOf('mydb-0') }).status();
+      harness.kubelet.setSearchResult(DOWN);
+      harness.apply({ takeover: { ...TAKEOVER, clusterID: clusterId }, backup });
+      await harness.advance(60_000);
+      const { reason, message = '' } = condition(harness, 'Ready') ?? {};
+      assert.deepEqual([reason, routedPods(harness)], ['StoreUnreachable', []]);
+      assert.match(message, /set spec\.backup\.ifExists to Ignore/);
+      harness.kubelet.setSearchResult(reportEnd(harness, '2', clusterId));
+      await harness.until((now) => routedPods(now).length === 3, 'the members are adopted');
+      harness.edit({ backup: null });
+      await harness.settled();
+    },
+    verify: (harness) => assert.equal(harness.quorum?.status?.takingOver?.inPlace, true),
+  },
 ];

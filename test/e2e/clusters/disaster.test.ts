@@ -2,13 +2,16 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
+import { LABELS } from '../../../api/names.ts';
 import { waitUntilArchived } from '../archive.ts';
 import { ensureBucket } from '../bucket.ts';
 import { put, read, writer } from '../client.ts';
 import { anyMember, loseNamespace, SLOW } from '../disaster.ts';
-import { condition, edit, etcdCluster, getCluster, getQuorum, ready } from '../etcd-cluster.ts';
+import { condition, edit, etcdCluster, getCluster, getQuorum, podsOf, ready } from '../etcd-cluster.ts';
+import { eventually } from '../eventually.ts';
 import { fetchMemberStatus } from '../identity.ts';
-import { connected, inNamespace, type TestNamespace } from '../namespace.ts';
+import { allKinds, connected, inNamespace, type TestNamespace } from '../namespace.ts';
+import { restoreOf, waitForRestore } from '../snapshots.ts';
 
 const { cluster } = await connected();
 const bucket = await ensureBucket(cluster, 'disaster');
@@ -50,7 +53,7 @@ describe('after its namespace was deleted', {
   );
 
   test(
-    'a cluster without ifExists reports the earlier snapshot, and a decision brings it back',
+    'a cluster without ifExists waits, and a decision brings the earlier snapshot back, also after a fork',
     inNamespace('started-empty', async (ns) => {
       const apply = (spec: object) => ns.apply(bucket.secret('s3'), etcdCluster('demo', { replicas: 1, ...spec }));
       await apply({});
@@ -61,6 +64,14 @@ describe('after its namespace was deleted', {
 
       await loseNamespace(ns);
       await apply({ backup });
+      const waiting = { status: 'True', reason: 'BackupExists', pattern: /to Restore .* to Ignore/ } as const;
+      await condition(() => getCluster(ns, 'demo'), 'Stalled', waiting, SLOW);
+      assert.deepEqual(await podsOf(ns, 'demo'), []);
+
+      // Only a cluster that gets its destination later can fork the backups.
+      await edit(ns, 'demo', { backup: null });
+      await ready(ns, 'demo', SLOW);
+      await edit(ns, 'demo', { backup });
       await backupHealthy(ns, { status: 'False', reason: 'BackupExists', pattern: new RegExp(`${clusterID}`) });
       assert.match(await ns.kubectl(['events', '--for', 'etcdcluster/demo', '--types=Warning']), /BackupExists/);
       const empty = (await getCluster(ns, 'demo')).status?.clusterID;
@@ -90,3 +101,54 @@ describe('after its namespace was deleted', {
     }),
   );
 });
+
+test(
+  'a paused cluster resumes at the end of its own backups, but not after a successor has gone on',
+  { skip: !cluster.local && 'needs to reach Pods' },
+  inNamespace('moved-back', async (ns, t) => {
+    const spec = { replicas: 1, backup: { ...backup, continuous: {}, ifExists: 'Restore' } } as const;
+    const leave = async (value: string): Promise<void> => {
+      await ready(ns, 'demo', SLOW);
+      await put(ns, await anyMember(ns), 'balance', value);
+      await waitUntilArchived(ns);
+      await edit(ns, 'demo', { replicas: 0 });
+      await eventually('all Pods have stopped', async () => assert.deepEqual(await podsOf(ns, 'demo'), []), SLOW);
+    };
+    const remove = async (): Promise<string> => {
+      await ns.kubectl(['delete', 'etcdcluster', 'demo', '--wait=false']);
+      return await eventually(
+        'the volume is retained',
+        async () => {
+          const [volume] = await ns.list(allKinds.persistentvolumeclaims, `${LABELS.retained}=demo`);
+          assert.deepEqual(await ns.list(allKinds.etcdmembers), []);
+          return volume?.metadata.name ?? assert.fail();
+        },
+        SLOW,
+      );
+    };
+    await ns.apply(bucket.secret('s3'), etcdCluster('demo', spec));
+    await leave('first');
+    await edit(ns, 'demo', { replicas: 1 });
+    await leave('original');
+
+    // The namespace plays both sites, so the original's volume is hidden while the successor runs.
+    const original = await remove();
+    await ns.kubectl(['label', 'pvc', original, `${LABELS.retained}-`]);
+    await ns.apply(etcdCluster('demo', spec));
+    await leave('successor');
+    await ns.kubectl(['delete', 'pvc', await remove()]);
+    await ns.kubectl(['label', 'pvc', original, `${LABELS.retained}=demo`]);
+
+    await ns.apply(etcdCluster('demo', spec));
+    const waiting = { status: 'True', reason: 'BackupExists' } as const;
+    t.diagnostic((await condition(() => getCluster(ns, 'demo'), 'Stalled', waiting, SLOW)).message ?? '');
+    await condition(() => getCluster(ns, 'demo'), 'Available', { status: 'False' });
+    const { clusterID = '', backupSearch } = (await getQuorum(ns, 'demo')).status ?? {};
+    const archive = { latest: true, clusterID: backupSearch?.source?.clusterID ?? '' };
+    await ns.apply(restoreOf('newest', clusterID, { archive }));
+    await waitForRestore(ns, 'newest', 'Complete');
+    await ready(ns, 'demo', SLOW);
+    assert.equal(await read(ns, await anyMember(ns), 'balance'), 'successor');
+    await backupHealthy(ns);
+  }),
+);

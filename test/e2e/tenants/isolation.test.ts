@@ -30,8 +30,11 @@ test(
   "a tenant cannot run its own Pod, forge a status, select an older revision, or use another's identity",
   inNamespace('tenant', async (ns) => {
     const tenant = await createTenant(ns);
-    await tenant.apply(one({ backup: { destination: { pvc: { claimName: 'backups' } } } }));
+    await tenant.apply(one());
     await ready(ns, 'demo');
+    // The volume does not exist, so a new cluster would wait for it.
+    await tenant.apply(one({ backup: { destination: { pvc: { claimName: 'backups' } } } }));
+    await ns.kubectl(['wait', 'etcdsnapshotschedule/demo', '--for=create', '--timeout=60s'], { timeoutMs: 70_000 });
     const member = await getMember(ns, 'demo-0');
     const attempts: readonly (readonly [string, readonly string[], RegExp, string?])[] = [
       ['run a Pod', ['run', 'mine', '--image=x'], /cannot create resource "pods"/],
