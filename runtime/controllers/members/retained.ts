@@ -25,6 +25,23 @@ const observedRetained = (ctx: ControllerContext, volume: Stored<PersistentVolum
 };
 
 /**
+ * Whether the final snapshot was on a PersistentVolumeClaim that has been deleted since, as happens when a prune removes
+ * it along with the cluster. The retained volume then has the last copy again.
+ */
+const hasLostSnapshot = async (
+  { kube }: ControllerContext,
+  { metadata: { namespace = '', annotations = {} } }: Stored<PersistentVolumeClaim>,
+  { of }: ObservedRetained,
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const name = /^pvc:\/\/([^/]+)/.exec(annotations[ANNOTATIONS.finalSnapshot] ?? '')?.[1];
+  if (name === undefined) return false;
+  const store = await kube.get({ resource: resources.persistentvolumeclaims, namespace, name }, { signal });
+  const { deletionTimestamp, creationTimestamp = '' } = store?.metadata ?? {};
+  return deletionTimestamp !== undefined || !(Date.parse(creationTimestamp) <= (of?.deletedAt ?? 0));
+};
+
+/**
  * Whether a stale cache could do harm in this reconcile, either by bootstrapping a new cluster in place of the deleted
  * one or by treating a returning cluster's volumes as deleted.
  */
@@ -47,7 +64,13 @@ export const observeRetainedVolumes = async (
   try {
     const labelSelector = `${LABELS.retained}=${name}`;
     const { items } = await ctx.kube.list(resources.persistentvolumeclaims, { namespace, labelSelector, signal });
-    return items.length === 0 ? undefined : known(items.map((volume) => observedRetained(ctx, volume)));
+    const volumes = items.map(async (volume) => {
+      const observed = observedRetained(ctx, volume);
+      return observed.until !== undefined && (await hasLostSnapshot(ctx, volume, observed, signal))
+        ? { ...observed, until: undefined }
+        : observed;
+    });
+    return items.length === 0 ? undefined : known(await Promise.all(volumes));
   } catch (error) {
     return unknownFromError(error);
   }

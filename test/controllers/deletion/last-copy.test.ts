@@ -55,7 +55,12 @@ const takeSnapshot = async (harness: Harness, request: SnapshotRequest): Promise
     ...(final && { final }),
     takenAt: new Date(harness.clock.now()).toISOString(),
   } as const;
-  return { done: true, uri: URI, key: 'last.db', manifest };
+  return {
+    done: true,
+    uri: request.destination.kind === 'pvc' ? 'pvc://backups/last.db' : URI,
+    key: 'last.db',
+    manifest,
+  };
 };
 
 type Options = { readonly report?: AgentReport; readonly propagationPolicy?: 'Background' | 'Foreground' };
@@ -174,6 +179,27 @@ describe('the volumes of a deleted cluster', () => {
       await assertKeptForGood(harness);
     }),
   );
+
+  for (const [fate, volumes] of [
+    ['kept', 0],
+    ['deleted', 3],
+    ['recreated', 3],
+  ] as const) {
+    it(
+      `${volumes === 0 ? 'expire' : 'stay'} if the PersistentVolumeClaim with the final snapshot is ${fate}`,
+      withCluster({ backup: { destination: { pvc: { claimName: 'backups' } } } }, async (harness) => {
+        const store = { metadata: { name: 'backups', namespace: NAMESPACE }, status: { phase: 'Bound' } };
+        harness.store.put(resources.persistentvolumeclaims, store);
+        await deleteUnderWrites(harness);
+        await harness.advance(DAY);
+        if (fate !== 'kept') harness.remove(resources.persistentvolumeclaims, 'backups');
+        if (fate === 'recreated') harness.store.put(resources.persistentvolumeclaims, store);
+        await harness.advance(3 * DAY);
+        if (fate !== 'deleted') harness.remove(resources.persistentvolumeclaims, 'backups');
+        assert.equal(harness.volumes.length, volumes);
+      }),
+    );
+  }
 
   it(
     'stay if the cluster was paused',
