@@ -12,3 +12,14 @@ resources:
   - crossplane
   - ../xrds
   - ../compositions
+patches:
+  # Argo CD and Flux must not prune the definitions, nor the policy that denies their deletion. The chart does the same.
+  - target: {kind: '(CompositeResource|CustomResource)Definition|ValidatingAdmissionPolicy(Binding)?'}
+    patch: |-
+      apiVersion: any/v1
+      kind: Any
+      metadata:
+        name: any
+        annotations:
+          argocd.argoproj.io/sync-options: Prune=false,Delete=false
+          kustomize.toolkit.fluxcd.io/prune: disabled

@@ -75,6 +75,8 @@ test('one kustomization installs everything that an EtcdCluster needs', () => {
     ['ValidatingAdmissionPolicyBinding', 'etcd-operator-takeover'],
     ['ValidatingAdmissionPolicy', 'etcd-operator-protection'],
     ['ValidatingAdmissionPolicyBinding', 'etcd-operator-protection'],
+    ['ValidatingAdmissionPolicy', 'etcd-operator-definitions'],
+    ['ValidatingAdmissionPolicyBinding', 'etcd-operator-definitions'],
     ['ValidatingAdmissionPolicy', 'etcd-operator-no-way-back'],
     ['ValidatingAdmissionPolicyBinding', 'etcd-operator-no-way-back'],
     ['ValidatingAdmissionPolicy', 'etcd-operator-last-snapshot'],

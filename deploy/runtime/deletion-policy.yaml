@@ -114,6 +114,48 @@ spec:
   policyName: etcd-operator-protection
   validationActions: [Deny]
 ---
+# Deleting the XRD deletes every EtcdCluster, and deleting a CRD deletes their members, users or policies. This policy
+# denies both until the XRD of EtcdClusters has the annotation etcd-operator.cozystack.io/protect=false, or is gone.
+# The same annotation on another definition releases only that one.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcd-operator-definitions
+spec:
+  # Without Crossplane, the kind of the parameter is unknown, which must not block the deletion of other CRDs.
+  failurePolicy: Ignore
+  paramKind: {apiVersion: apiextensions.crossplane.io/v2, kind: CompositeResourceDefinition}
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [apiextensions.crossplane.io]
+        apiVersions: ['*']
+        operations: [DELETE]
+        resources: [compositeresourcedefinitions]
+      - apiGroups: [apiextensions.k8s.io]
+        apiVersions: ['*']
+        operations: [DELETE]
+        resources: [customresourcedefinitions]
+  matchConditions:
+    - name: is-ours
+      expression: dyn(oldObject).spec.group == 'etcd-operator.cozystack.io'
+  validations:
+    # The parameter comes from a cache, which may not have the annotation yet when the XRD itself is deleted.
+    - expression: >-
+        [dyn(params), dyn(oldObject)].exists(definition, has(definition.metadata.deletionTimestamp) ||
+        definition.metadata.?annotations[?'etcd-operator.cozystack.io/protect'].orValue('') == 'false')
+      message: >-
+        the objects of this kind would be deleted in every namespace, and the etcd clusters need them. To remove the
+        operator, first run: kubectl annotate xrd etcdclusters.etcd-operator.cozystack.io etcd-operator.cozystack.io/protect=false
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcd-operator-definitions
+spec:
+  policyName: etcd-operator-definitions
+  paramRef: {name: etcdclusters.etcd-operator.cozystack.io, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+---
 # Warns when an EtcdCluster is deleted whose data will be unrecoverable. `kubectl delete --dry-run=server` shows the
 # warning without deleting anything.
 apiVersion: admissionregistration.k8s.io/v1

@@ -60,14 +60,16 @@ describe('with default values, the chart', async () => {
     assert.ok(baseline);
     assert.deepEqual(Object.keys(others).sort(), [...expected.keys()].sort());
     for (const [key, object] of expected) {
-      const { annotations, ...metadata } = others[key]?.metadata ?? assert.fail();
+      const { annotations: all = {}, ...rest } = others[key]?.metadata ?? assert.fail();
+      const { 'helm.sh/resource-policy': isKept, ...annotations } = all;
+      const metadata = isKept === undefined ? rest : { ...rest, annotations };
       const { namespace } = object.metadata;
       // Helm puts objects without a namespace into the release namespace.
       assert.deepEqual({ ...others[key], metadata: { ...(namespace && { namespace }), ...metadata } }, object, key);
     }
   });
 
-  test('keeps definitions and admission policies on uninstall, because deleting them would lose data', () => {
+  test('keeps definitions and admission policies on uninstall and in a prune, because deleting them would lose data', () => {
     const kept = [...chosen].filter(([, { metadata }]) => metadata.annotations?.['helm.sh/resource-policy'] === 'keep');
     const vital = [...chosen.keys()].filter((key) => /Definition|^ValidatingAdmission/.test(key));
     assert.ok(vital.includes(`CompositeResourceDefinition/${DEFINITION}`));
@@ -75,6 +77,15 @@ describe('with default values, the chart', async () => {
       kept.map(([key]) => key),
       vital,
     );
+    for (const [
+      key,
+      {
+        metadata: { annotations = {} },
+      },
+    ] of kept) {
+      assert.equal(annotations['argocd.argoproj.io/sync-options'], 'Prune=false,Delete=false', key);
+      assert.equal(annotations['kustomize.toolkit.fluxcd.io/prune'], 'disabled', key);
+    }
   });
 
   test('has the version of this release', async () => {

@@ -5,10 +5,12 @@
 import assert from 'node:assert/strict';
 import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { ANNOTATIONS, GROUP } from '../../api/names.ts';
 import { run } from '../../scripts/lib/command.ts';
 import { helmVersions, oldestKubernetes, versions } from '../../scripts/lib/versions.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { systemNamespace } from '../../scripts/release/names.ts';
+import { eventually } from '../e2e/eventually.ts';
 import { cases, variant } from '../e2e/variants.ts';
 import { type ApiServer, startApiServer } from '../schema/apiserver.ts';
 import { convertXrd } from '../schema/definitions.ts';
@@ -69,6 +71,18 @@ for (const [helmVersion, kubernetes] of cases<readonly [string, string]>(
       assert.equal(await field('etcdpolicy/baseline', '.spec.mode'), 'Audit');
     });
 
+    test('no definition can be deleted until the XRD is annotated', async () => {
+      const xrd = `xrd/${DEFINITION}`;
+      const ours = [xrd, `xrd/etcdcertificatesets.${GROUP}`, `crd/etcdmembers.${GROUP}`, `crd/etcdusers.${GROUP}`];
+      const remove = (definition: string): Promise<string> => server.kubectl('delete', definition, '--dry-run=server');
+      for (const definition of ours)
+        await eventually(`${definition} is protected`, () => assert.rejects(remove(definition), /protect=false/));
+      await remove('crd/functions.pkg.crossplane.io');
+      await server.kubectl('annotate', xrd, `${ANNOTATIONS.protect}=false`);
+      for (const definition of ours) await eventually(`${definition} is released`, () => remove(definition));
+      await server.kubectl('annotate', xrd, `${ANNOTATIONS.protect}-`);
+    });
+
     test('the commands in the notes create an EtcdCluster when pasted into a shell', async () => {
       await server.define(await convertXrd(join(root, 'xrds/etcdcluster.yaml')));
       const [, commands = ''] = /\n\n( *kubectl apply.*?)\n\n/s.exec(await onServer('get', 'notes', name)) ?? [];
@@ -115,6 +129,7 @@ for (const [helmVersion, kubernetes] of cases<readonly [string, string]>(
       const column = '.spec.versions[0].additionalPrinterColumns[0].name';
       const current = await field(`xrd/${DEFINITION}`, column);
       await onServer('uninstall', name);
+      await server.kubectl('annotate', `xrd/${DEFINITION}`, `${ANNOTATIONS.protect}=false`);
       await server.kubectl('delete', `xrd/${DEFINITION}`);
       await applyOlderXrd(server);
       assert.notEqual(await field(`xrd/${DEFINITION}`, column), current);
