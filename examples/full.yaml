@@ -26,8 +26,8 @@ spec:
     # Can be increased, but not decreased.
     size: 5Gi
     storageClassName: local-path
-    # Delete removes the volumes with the cluster, and Retain keeps them. By default they are kept for three days.
-    retention: Delete
+    # How long the volumes outlive a deleted cluster, once its backups have every write.
+    retainFor: 7d
 
   resources:
     requests:
