@@ -14,5 +14,4 @@ spec:
       matchExpressions:
         - {key: namespace.cozystack.io/etcd, operator: Exists}
   defaults:
-    # A tenant that was not migrated must not get an empty etcd beside the volumes with its data.
-    storage: {retention: Delete, ifExists: Wait}
+    storage: {retention: Delete}

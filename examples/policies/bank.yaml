@@ -21,7 +21,6 @@ spec:
           issuerRef: {name: etcd-peer-ca}
     backup:
       schedule: "0 * * * *"
-      ifExists: Wait
       retention: {keepLast: 24, keepDaily: 30}
       proof: {every: 24}
       destination:
