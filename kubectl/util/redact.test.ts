@@ -85,12 +85,37 @@ describe('redacted output', () => {
     assert.match(cut, /kept[\s\S]*kept-too/);
   });
 
+  it("omits etcd's keys in every form that etcd and the agent log them", () => {
+    for (const key of ['/users/hunter2', '/a "b" hunter2; c:hunter2}', `/${'a '.repeat(3_000)}hunter2`, ' hunter2\\']) {
+      const quoted = JSON.stringify(key);
+      for (const fields of [
+        { request: `header:<ID:1 > put:<key:${quoted} value_size:9 lease:1234 >` },
+        { 'request content': `key:${quoted} range_end:${quoted} ` },
+        { request: `txn:{compare:{target:MOD  key: ${quoted}}}` },
+        { detail: `{range_begin:${key}; range_end:${key}; response_count:1; }` },
+        { detail: `{key:${key}; req_size:9; }` },
+        { key, 'range-end': key, 'request key': key },
+        { sample: [{ outcome: 'created', key }], prefixes: [{ prefix: key }] },
+      ]) {
+        const line = JSON.stringify({ msg: 'kept', ...fields });
+        for (const text of [line, line.slice(0, line.lastIndexOf('hunter2') + 7)]) {
+          assert.match(redactText(text), /^(?!.*hunter2).*kept/, text.slice(0, 200));
+          assert.doesNotMatch(stringify(redactObject({ message: text })), /hunter2/);
+        }
+      }
+      assert.deepEqual(redactObject({ prefix: key, keys: 3 }), { prefix: '[cut]', keys: 3 });
+    }
+    const slow = { prefix: 'read-only range ', request: 'key:"/a" limit:500 ', took: '2s' };
+    assert.equal(redactText(JSON.stringify(slow)), JSON.stringify({ ...slow, request: 'key:[cut] limit:500 ' }));
+  });
+
   it('keeps diagnostic text', () => {
     for (const text of [
       '{"level":"warn","msg":"slow fdatasync","took":"2.1s","expected-duration":"1s"}',
       'docker-pullable://quay.io/coreos/etcd@sha256:0a1b2c3d4e5f60718293a4b5c6d7e8f90a1b2c3d4e5f60718293a4b5c6d7e8f9',
       'QuorumLost: 1 of 3 voters answer, 2 are needed; missing: demo-1, demo-2',
       'secretName: demo-server-tls',
+      'tolerations:\n  - key: "example.org/etcd"',
       'Secret demo-root is missing; make it',
       'the password is wrong, or the token is expired',
       'root has the password from the Secret now',
@@ -126,6 +151,9 @@ describe('redacted output', () => {
       'name: a ',
       '--token","',
       'user add ',
+      'key:\\"',
+      '"key":"\\',
+      '{key:\\',
       ' ',
       '-',
     ];

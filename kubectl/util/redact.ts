@@ -1,9 +1,9 @@
 /**
- * Redacts possible secrets from an archive that will be shared. It matches both field names and value formats, and errs
- * on the side of redacting too much, because a leaked password is far worse than a missing word.
+ * Redacts possible secrets and etcd's keys from an archive that will be shared. It matches both field names and value
+ * formats, and errs on the side of redacting too much, because a leaked password is far worse than a missing word.
  *
  * Logs and objects are untrusted input, so no pattern may backtrack excessively: each is anchored at the start of a
- * word and has a bounded length.
+ * word, and either has a bounded length or always consumes what it has scanned.
  */
 import { REASONS } from '../../api/reasons.ts';
 import { isRecord } from './fields.ts';
@@ -59,6 +59,22 @@ const SENTENCE = new RegExp(
  * Matches "log in with password …". Only quotes, digits or symbols distinguish a password from an ordinary next word.
  */
 const NEXT_WORD = /((?:password|passphrase) )(?:\\{0,8}["'`][^\n]{1,4000}|(?=\S{0,99}[\d!@#$%^&*_+])\S{1,4000})/gi;
+/**
+ * A string of any length, which a truncated line may leave open: as JSON, as JSON inside JSON, or else the rest of the
+ * line. Escapes are parsed exactly, because a key may end with a backslash.
+ */
+const ANY_STRING = [/"(?:[^"\\\n]|\\.)*"?/, /\\"(?:[^\\\n]|\\\\\\?.|\\[^"\\\n])*(?:\\")?/, /\\.*/]
+  .map(({ source }) => source)
+  .join('|');
+/** etcd logs a slow or failed request as protobuf text inside a JSON string, as in `key:\"/a\"`. */
+const KEY_IN_REQUEST = new RegExp(`(?<!\\w)((?:key|range_end|value): {0,2})(?=\\\\)(?:${ANY_STRING})`, 'g');
+/** The JSON fields of etcd's log and the agent's reports. etcd's own `prefix` names the kind of request. */
+const KEY_IN_FIELD = new RegExp(
+  `("(?:key|request key|range-end|prefix)\\\\{0,8}":)(?!"(?:read-only [a-z ]*)?")(?:${ANY_STRING})`,
+  'g',
+);
+/** A trace has its keys unquoted, as in `"detail":"{key:/a; req_size:9; }"`, so the rest of the string goes too. */
+const KEY_IN_TRACE = /(?<!\w)((?:range_begin|(?<=\{)key):)(?!\[cut\])(?:[^"\\\n]|\\.)*/g;
 const JWT = /(?<!\w)eyJ[\w-]{8,}(?:\.[\w-]*){1,4}/g;
 const LONG_WORD = /[\w+/-]{32,}={0,2}/g;
 
@@ -80,6 +96,9 @@ const isOpaque = (word: string): boolean =>
 export const redactText = (text: string): string =>
   text
     .replace(PEM, `[cut: $1]`)
+    .replace(KEY_IN_REQUEST, `$1${REDACTED}`)
+    .replace(KEY_IN_FIELD, `$1${REDACTED}`)
+    .replace(KEY_IN_TRACE, `$1${REDACTED}`)
     .replace(URL_TEXT, (_, scheme: string, rest: string) => `${scheme}${redactUrl(rest)}`)
     .replace(HEADER, `$1${REDACTED}`)
     .replace(SCHEME, `$1${REDACTED}`)
@@ -99,6 +118,10 @@ const DROPPED_FIELDS = new Set(['managedFields', 'kubectl.kubernetes.io/last-app
 const isSecretFlag = (item: unknown): boolean =>
   typeof item === 'string' && /^--?[\w-]+$/.test(item) && (isSecret(item) || item.endsWith('user'));
 
+/** The value of a variable or header, or a key prefix that a restore test has found in the database. */
+const isData = (parent: object, field: string): boolean =>
+  (field === 'value' && 'name' in parent) || (field === 'prefix' && 'keys' in parent);
+
 /**
  * Redacts a Kubernetes object. The values of environment variables and headers are always redacted, because their names
  * are not a reliable indicator.
@@ -112,9 +135,6 @@ export const redactObject = (value: unknown, name = '', isWithin = false): unkno
   if (!isRecord(value)) return value;
   const shown = Object.entries(value).filter(([key]) => !DROPPED_FIELDS.has(key));
   return Object.fromEntries(
-    shown.map(([key, field]) => [
-      redactText(key),
-      key === 'value' && 'name' in value ? REDACTED : redactObject(field, key, isHidden),
-    ]),
+    shown.map(([key, field]) => [redactText(key), isData(value, key) ? REDACTED : redactObject(field, key, isHidden)]),
   );
 };

@@ -47,8 +47,8 @@ export const filterOperatorLog = (text: string, namespace: string, cluster: stri
 };
 
 export const REVIEW_WARNING = [
-  'Review the files before you share them. No Secret was read, and anything that looks like a password, key, token or login was redacted, but automatic redaction can miss secrets.',
-  'The files still contain IP addresses and the names of namespaces, nodes, images and stores.',
+  "Review the files before you share them. No Secret was read, and etcd's keys and anything that looks like a password, private key, token or login were redacted, but automatic redaction can miss secrets.",
+  'The files still contain IP addresses, the names of namespaces, nodes, images and stores, and the key prefixes in your manifests.',
 ];
 
 export const reportText = (page: Page, { archive, sizeBytes, files, notShown }: ClusterReport): string =>
