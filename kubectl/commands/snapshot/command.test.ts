@@ -82,6 +82,22 @@ describe('kubectl etcd snapshot take', () => {
     assert.deepEqual(get(api, 'two')?.spec.destination, { s3 });
   });
 
+  it("encrypts the snapshot wherever it is stored if the cluster's backups are encrypted", async () => {
+    const encryption = { keySecretRef: { name: 'keys' } };
+    const scheduled = withCluster();
+    for (const [name, destination] of Object.entries({ first: { s3 }, second: { s3, encryption } })) {
+      const spec = { clusterRef: { name: 'demo' }, schedule: '@daily', destination };
+      scheduled.store.put(resources.etcdsnapshotschedules, { metadata: { name, namespace: NAMESPACE }, spec });
+    }
+    for (const api of [withCluster({ destination: { s3, encryption } }), scheduled]) {
+      put(api, 'old', complete);
+      for (const [name, options] of Object.entries({ one: { pvc: 'backups' }, two: { beside: 'old' }, three: {} })) {
+        await runAs(api, snapshotTakeCommand, { name: 'demo', rest: [name], options });
+        assert.deepEqual(get(api, name)?.spec.destination.encryption, encryption, name);
+      }
+    }
+  });
+
   it('exits with 1 if it is interrupted before the snapshot completes', async () => {
     const api = withCluster();
     const { code, output: printed } = await runAs(

@@ -97,6 +97,7 @@ export const snapshotTakeCommand: Command = {
     { flags: '--beside <snapshot>', description: 'Store the snapshot in the same destination as this EtcdSnapshot' },
   ],
   helpFooter: `
+If the cluster's backups are encrypted, so is the snapshot, also with --pvc or --beside.
 If the EtcdSnapshot already exists, the command only waits for it.
 ${TASK_CODES_TEXT}`,
   run: task<SnapshotTask>({
@@ -112,7 +113,8 @@ ${TASK_CODES_TEXT}`,
         return { report: snapshotProgress(namespace, existing), poll, submit: async () => {} };
       }
       const { pvc, beside } = options as { pvc?: string; beside?: string };
-      const backup = ifKnown(observed.etcdCluster)?.spec.backup;
+      // The EtcdQuorum's copy includes what policies add.
+      const backup = ifKnown(observed.quorum)?.spec.backup ?? ifKnown(observed.etcdCluster)?.spec.backup;
       const destination = selectDestination(cluster, {
         pvc,
         beside: beside === undefined ? undefined : await readSnapshot(ctx, beside),

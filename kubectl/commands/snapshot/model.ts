@@ -292,17 +292,19 @@ type DestinationSources = {
 
 /**
  * Selects the destination of a new snapshot: the one that the user specifies, or else that of the scheduled snapshots.
- * The schedule takes precedence over spec.backup because it includes policy defaults.
+ * The schedule takes precedence over spec.backup because it includes policy defaults. If the scheduled snapshots are
+ * encrypted, so is this one, wherever it is stored.
  */
 export const selectDestination = (
   cluster: string,
   { pvc, beside, schedules, backup }: DestinationSources,
 ): EtcdSnapshotDestination | undefined => {
-  if (pvc !== undefined) return { pvc: { claimName: pvc } };
-  if (beside !== undefined) return beside.spec.destination;
   const own = schedules.filter(({ spec }) => spec.clusterRef.name === cluster);
   const schedule = own.find(({ metadata }) => metadata.name === cluster) ?? own[0];
-  return schedule?.spec.destination ?? backup?.destination;
+  const scheduled = [schedule?.spec, backup, ...own.map(({ spec }) => spec)].flatMap((spec) => spec?.destination ?? []);
+  const chosen = pvc === undefined ? (beside?.spec.destination ?? scheduled[0]) : { pvc: { claimName: pvc } };
+  const encryption = [chosen, ...scheduled].find((destination) => destination?.encryption !== undefined)?.encryption;
+  return chosen && { ...chosen, ...omitUndefined({ encryption }) };
 };
 
 const STORE_FORMATTERS: { readonly [Kind in StoreKind]: (store: Stores[Kind]) => string } = {
