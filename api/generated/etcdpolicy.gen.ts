@@ -4,7 +4,7 @@ import type { EtcdClusterSpec } from './etcdcluster.gen.ts';
 import type { LabelSelector, ObjectMeta } from 'kubernetes-types/meta/v1.js';
 
 /**
- * Enforce: the API server rejects limit violations, and defaults and patches are applied. Audit: nothing is rejected or applied, but users see warnings and each EtcdCluster's status lists what the policy would do.
+ * Enforce: the API server rejects limit violations, and defaults and patches are applied. Audit: users see warnings, and each EtcdCluster's status lists what the policy would do. The limits imageRepositories and serviceAccounts hold in both modes for users who cannot create Pods.
  */
 export type EtcdPolicyMode = 'Audit' | 'Enforce';
 /**
@@ -231,7 +231,7 @@ export interface EtcdPolicyPatch {
  */
 export interface EtcdPolicySpec {
   /**
-   * Enforce: the API server rejects limit violations, and defaults and patches are applied. Audit: nothing is rejected or applied, but users see warnings and each EtcdCluster's status lists what the policy would do.
+   * Enforce: the API server rejects limit violations, and defaults and patches are applied. Audit: users see warnings, and each EtcdCluster's status lists what the policy would do. The limits imageRepositories and serviceAccounts hold in both modes for users who cannot create Pods.
    */
   mode: EtcdPolicyMode;
   /**

@@ -67,8 +67,6 @@ spec:
         resources:
           - etcdclusters
   matchConditions:
-    - name: mode
-      expression: params.spec.mode == 'Enforce'
     - name: by-a-user
       expression: "!(request.userInfo.username in
         [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
@@ -512,23 +510,28 @@ spec:
         ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in before)))[0].size() ==
         0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
-      expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
-        variables.storageClasses + variables.imageRepositories + variables.imageTagSuffixes + variables.imageDigests +
-        variables.flags + variables.priorityClasses + variables.tolerations + variables.nodeLabels + variables.affinityNamespaces
-        + variables.metadata + variables.issuers + variables.certificateNames + variables.serviceTypes +
-        variables.serviceAnnotations + variables.secrets + variables.storeEndpoints + variables.storeLocations +
-        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
-        variables.allowPlaintext
+      expression: "params.spec.mode == 'Enforce' ? variables.versions + variables.replicas + variables.storageSize + variables.memory +
+        variables.cpu + variables.storageClasses + variables.imageRepositories + variables.imageTagSuffixes +
+        variables.imageDigests + variables.flags + variables.priorityClasses + variables.tolerations + variables.nodeLabels +
+        variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames +
+        variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
+        variables.storeLocations + variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts +
+        variables.allowUsers + variables.allowPlaintext : variables.imageRepositories + variables.serviceAccounts"
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
         rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
+        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
-        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
+        permission to create Pods') + ': ' + variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000)
+        + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -562,8 +565,6 @@ spec:
         resources:
           - etcdclusters
   matchConditions:
-    - name: mode
-      expression: params.spec.mode == 'Enforce'
     - name: by-a-user
       expression: "!(request.userInfo.username in
         [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
@@ -1007,23 +1008,28 @@ spec:
         ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in before)))[0].size() ==
         0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
-      expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
-        variables.storageClasses + variables.imageRepositories + variables.imageTagSuffixes + variables.imageDigests +
-        variables.flags + variables.priorityClasses + variables.tolerations + variables.nodeLabels + variables.affinityNamespaces
-        + variables.metadata + variables.issuers + variables.certificateNames + variables.serviceTypes +
-        variables.serviceAnnotations + variables.secrets + variables.storeEndpoints + variables.storeLocations +
-        variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
-        variables.allowPlaintext
+      expression: "params.spec.mode == 'Enforce' ? variables.versions + variables.replicas + variables.storageSize + variables.memory +
+        variables.cpu + variables.storageClasses + variables.imageRepositories + variables.imageTagSuffixes +
+        variables.imageDigests + variables.flags + variables.priorityClasses + variables.tolerations + variables.nodeLabels +
+        variables.affinityNamespaces + variables.metadata + variables.issuers + variables.certificateNames +
+        variables.serviceTypes + variables.serviceAnnotations + variables.secrets + variables.storeEndpoints +
+        variables.storeLocations + variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts +
+        variables.allowUsers + variables.allowPlaintext : variables.imageRepositories + variables.serviceAccounts"
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
         rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
+        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
-        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
+        permission to create Pods') + ': ' + variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000)
+        + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1593,8 +1599,9 @@ spec:
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
-        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
+        permission to create Pods') + ': ' + variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000)
+        + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1707,8 +1714,6 @@ spec:
         - key: etcd-operator.cozystack.io/generated
           operator: Exists
   matchConditions:
-    - name: mode
-      expression: params.spec.mode == 'Enforce'
     - name: by-a-user
       expression: "!(request.userInfo.username in
         [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
@@ -1832,18 +1837,23 @@ spec:
         variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
-        variables.serviceAccounts
+      expression: "params.spec.mode == 'Enforce' ? variables.secrets + variables.storeEndpoints + variables.storeLocations +
+        variables.storeIdentities + variables.serviceAccounts : variables.serviceAccounts"
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
         rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
+        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
-        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
+        permission to create Pods') + ': ' + variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000)
+        + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -1881,8 +1891,6 @@ spec:
         - key: etcd-operator.cozystack.io/generated
           operator: DoesNotExist
   matchConditions:
-    - name: mode
-      expression: params.spec.mode == 'Enforce'
     - name: by-a-user
       expression: "!(request.userInfo.username in
         [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
@@ -2006,18 +2014,23 @@ spec:
         variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
-        variables.serviceAccounts
+      expression: "params.spec.mode == 'Enforce' ? variables.secrets + variables.storeEndpoints + variables.storeLocations +
+        variables.storeIdentities + variables.serviceAccounts : variables.serviceAccounts"
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
         rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
+        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
-        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
+        permission to create Pods') + ': ' + variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000)
+        + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -2228,8 +2241,6 @@ spec:
         - key: etcd-operator.cozystack.io/generated
           operator: Exists
   matchConditions:
-    - name: mode
-      expression: params.spec.mode == 'Enforce'
     - name: by-a-user
       expression: "!(request.userInfo.username in
         [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
@@ -2353,18 +2364,23 @@ spec:
         variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
-        variables.serviceAccounts
+      expression: "params.spec.mode == 'Enforce' ? variables.secrets + variables.storeEndpoints + variables.storeLocations +
+        variables.storeIdentities + variables.serviceAccounts : variables.serviceAccounts"
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
         rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
+        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
-        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
+        permission to create Pods') + ': ' + variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000)
+        + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -2403,8 +2419,6 @@ spec:
         - key: etcd-operator.cozystack.io/generated
           operator: DoesNotExist
   matchConditions:
-    - name: mode
-      expression: params.spec.mode == 'Enforce'
     - name: by-a-user
       expression: "!(request.userInfo.username in
         [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
@@ -2528,18 +2542,23 @@ spec:
         variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
-        variables.serviceAccounts
+      expression: "params.spec.mode == 'Enforce' ? variables.secrets + variables.storeEndpoints + variables.storeLocations +
+        variables.storeIdentities + variables.serviceAccounts : variables.serviceAccounts"
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
         rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
+        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
-        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
+        permission to create Pods') + ': ' + variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000)
+        + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -2745,8 +2764,6 @@ spec:
         resources:
           - etcdrestores
   matchConditions:
-    - name: mode
-      expression: params.spec.mode == 'Enforce'
     - name: by-a-user
       expression: "!(request.userInfo.username in
         [\"system:serviceaccount:crossplane-system:crossplane\",\"system:serviceaccount:etcd-operator-system:etcd-operator-runtime\
@@ -2859,18 +2876,23 @@ spec:
         variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: problems
-      expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
-        variables.serviceAccounts
+      expression: "params.spec.mode == 'Enforce' ? variables.secrets + variables.storeEndpoints + variables.storeLocations +
+        variables.storeIdentities + variables.serviceAccounts : variables.serviceAccounts"
   validations:
     - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
         variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
         rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
         !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
+        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+        dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
+        !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
+        authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
-        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
+        permission to create Pods') + ': ' + variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000)
+        + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -3104,8 +3126,9 @@ spec:
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
-        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
+        permission to create Pods') + ': ' + variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000)
+        + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -3178,8 +3201,9 @@ spec:
         rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
-      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow: ' + variables.problems.join('; ')].map(text,
-        text.size() > 4000 ? text.substring(0, 4000) + '…' : text)[0]"
+      messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
+        permission to create Pods') + ': ' + variables.problems.join('; ')].map(text, text.size() > 4000 ? text.substring(0, 4000)
+        + '…' : text)[0]"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,6 +1,6 @@
-# Restricts what untrusted users can request. In Audit mode it rejects nothing: users see warnings, and the status of
-# their EtcdClusters lists the violations. Set mode to Enforce once your users' EtcdClusters comply or have limits of
-# their own.
+# Restricts what untrusted users can request. In Audit mode it rejects only another image or a ServiceAccount from users
+# who cannot create Pods. Otherwise users see warnings, and the status of their EtcdClusters lists the violations. Set
+# mode to Enforce once your users' EtcdClusters comply or have limits of their own.
 #
 # Namespaces with the label etcd-operator.cozystack.io/trusted are exempt.
 apiVersion: etcd-operator.cozystack.io/v1alpha2

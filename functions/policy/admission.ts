@@ -1,6 +1,6 @@
 /**
  * Generates deploy/policy/admission.gen.yaml. Each kind that EtcdPolicies limit gets ValidatingAdmissionPolicies that
- * deny (Enforce mode) and one that warns (Audit mode). The API server evaluates them with each EtcdPolicy as the
+ * deny and one that warns (Audit mode). The API server evaluates them with each EtcdPolicy as the
  * parameter, so a new policy takes effect almost immediately and no webhook is needed.
  *
  * A restarted API server may not know the EtcdPolicy kind for 30 seconds. It then applies `failurePolicy` to every
@@ -84,11 +84,23 @@ const NAMES = {
   namespace: 'request.namespace',
 };
 
-const variables = (kind: LimitedKind): object[] => {
+/**
+ * An image runs with any Secret of its namespace, and a ServiceAccount brings its cloud identity. Both give a user what
+ * otherwise takes the permission to create Pods, so without that permission these limits hold in Audit mode too.
+ */
+const POD_LIMITS: readonly LimitName[] = ['imageRepositories', 'serviceAccounts'];
+
+const IS_ENFORCED = "params.spec.mode == 'Enforce'";
+
+const violationsOf = (names: readonly LimitName[]): string => names.map((name) => `variables.${name}`).join(' + ');
+
+/** @param always the limits that count in Audit mode too, if the others do not */
+const variables = (kind: LimitedKind, always: readonly LimitName[]): object[] => {
   const limited = (Object.keys(LIMITS) as LimitName[]).flatMap((name) => {
     const expression = violationsExpression(name, kind, NAMES);
     return expression === undefined ? [] : [{ name, expression: `has(${NAMES.limits}.${name}) ? ${expression} : []` }];
   });
+  const all = violationsOf(limited.map(({ name }) => name));
   return [
     { name: 'now', expression: 'dyn(object).?spec.orValue({})' },
     { name: 'was', expression: 'oldObject == null ? {} : dyn(oldObject).?spec.orValue({})' },
@@ -96,7 +108,7 @@ const variables = (kind: LimitedKind): object[] => {
     { name: 'labels', expression: 'dyn(namespaceObject).?metadata.?labels.orValue({})' },
     { name: 'selector', expression: 'dyn(params).?spec.?match.?namespaces.orValue({})' },
     ...limited,
-    { name: 'problems', expression: limited.map(({ name }) => `variables.${name}`).join(' + ') },
+    { name: 'problems', expression: always.length === 0 ? all : `${IS_ENFORCED} ? ${all} : ${violationsOf(always)}` },
   ];
 };
 
@@ -125,7 +137,9 @@ const policyAndBinding = (suffix: string, policy: object, binding: object): obje
 
 /** The API server starts a warning with "Validation failed", which reads like a rejection. */
 const message = (mode: Mode): string =>
-  `'${mode === 'Enforce' ? '' : 'accepted, but '}EtcdPolicy ' + params.metadata.name + '${mode === 'Enforce' ? ' does not allow: ' : ' would not allow in mode Enforce: '}' + variables.problems.join('; ')`;
+  mode === 'Enforce'
+    ? `'EtcdPolicy ' + params.metadata.name + ' does not allow' + (${IS_ENFORCED} ? '' : ' without permission to create Pods') + ': ' + variables.problems.join('; ')`
+    : "'accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' + variables.problems.join('; ')";
 
 const VARIANTS = {
   enforce: { mode: 'Enforce', failurePolicy: 'Fail' },
@@ -135,15 +149,18 @@ const VARIANTS = {
 
 const limitPolicy = (kind: LimitedKind, variant: keyof typeof VARIANTS, requests: Requests): object[] => {
   const { mode, failurePolicy } = VARIANTS[variant];
+  const always = mode === 'Enforce' ? POD_LIMITS.filter((name) => LIMITS[name].values[kind] !== undefined) : [];
+  const inMode = { name: 'mode', expression: `params.spec.mode == '${mode}'` };
+  const isExempt = always.length === 0 ? '' : ` || (!(${IS_ENFORCED}) && ${mayOnPods('create')})`;
   const policy = {
     failurePolicy,
     paramKind: { apiVersion: `${GROUP}/${VERSION}`, kind: 'EtcdPolicy' },
     matchConstraints: matchConstraints([kind], requests),
-    matchConditions: [{ name: 'mode', expression: `params.spec.mode == '${mode}'` }, BY_A_USER],
-    variables: variables(kind),
+    matchConditions: [...(always.length === 0 ? [inMode] : []), BY_A_USER],
+    variables: variables(kind, always),
     validations: [
       {
-        expression: `!(${selectorExpression('variables.selector', 'variables.labels')}) || variables.problems.size() == 0`,
+        expression: `!(${selectorExpression('variables.selector', 'variables.labels')}) || variables.problems.size() == 0${isExempt}`,
         reason: 'Forbidden',
         message: 'denied by an EtcdPolicy; ask the platform team which limits apply',
         messageExpression: `[${message(mode)}].map(text, text.size() > ${MAX_MESSAGE_LENGTH} ? text.substring(0, ${MAX_MESSAGE_LENGTH}) + '…' : text)[0]`,

@@ -47,8 +47,8 @@ spec:
                   enum: [Audit, Enforce]
                   description: >-
                     Enforce: the API server rejects limit violations, and defaults and patches are applied. Audit:
-                    nothing is rejected or applied, but users see warnings and each EtcdCluster's status lists what the
-                    policy would do.
+                    users see warnings, and each EtcdCluster's status lists what the policy would do. The limits
+                    imageRepositories and serviceAccounts hold in both modes for users who cannot create Pods.
                 order:
                   type: integer
                   format: int32

@@ -85,6 +85,38 @@ test("a policy's limits hold for what a platform composes, but not for what an E
   assertAllowed(await compose(OURS, 'EtcdSnapshotSchedule', elsewhere));
 });
 
+test('in Audit mode, only a user who can create Pods may name another image or a ServiceAccount', async () => {
+  const name = `${NAMESPACE}-audit`;
+  const match = { namespaces: { matchLabels: { 'kubernetes.io/metadata.name': NAMESPACE } } };
+  const limits = { imageRepositories: ['mirror.example/etcd'], serviceAccounts: ['backups'], priorityClasses: [] };
+  const custom = { image: { repository: 'other.example/etcd' } };
+  const as = (serviceAccountName: string) => store({ endpoint: 'https://s3.example', serviceAccountName });
+  assertAllowed(await cluster(custom, { name: 'earlier' }));
+  assertAllowed(await server.request('POST', POLICIES, policy(name, { mode: 'Audit', match, limits })));
+  try {
+    assertRejected(
+      await waitForRejection(() => cluster(custom)),
+      /does not allow without permission to create Pods: spec\.image\.repository other\.example\/etcd \(allowed: mirror/,
+    );
+    const clusterRef = { name: 'demo' };
+    for (const [kind, spec] of Object.entries({
+      EtcdCluster: { version: '3.6.16', backup: { destination: as('admin') } },
+      EtcdSnapshot: { clusterRef, destination: as('admin') },
+      EtcdSnapshotSchedule: { clusterRef, schedule: '0 * * * *', destination: as('admin') },
+    }))
+      assertRejected(await waitForRejection(() => compose(PLATFORM, kind, spec)), /store ServiceAccount admin/);
+
+    const allowed = { image: { repository: 'mirror.example/etcd' }, backup: { destination: as('backups') } };
+    assertAllowed(await cluster({ ...allowed, priorityClassName: 'high' }, { name: 'audited' }));
+    assertRejected(await waitForRejection(() => cluster(custom, { name: 'audited' })), /image\.repository/);
+    assertAllowed(await cluster({ ...custom, priorityClassName: 'high' }, { name: 'earlier' }));
+    const own = { ...OURS, metadata: { name: 'by-an-admin' }, spec: { version: '3.6.16', ...custom } };
+    assertAllowed(await server.request('POST', pathOf('EtcdCluster', ''), own));
+  } finally {
+    await server.request('DELETE', `${POLICIES}/${name}`);
+  }
+});
+
 test("the guards hold for what a platform composes, whatever Crossplane's permissions", async () => {
   const quorum = { replicas: 1, version: '3.6.16', medium: '' };
   assertRejected(await compose(PLATFORM, 'EtcdQuorum', quorum), /only Crossplane writes this spec/);
