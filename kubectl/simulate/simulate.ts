@@ -245,6 +245,9 @@ export const simulate = (
     );
   const objects = diffObjects(before.objects, first.objects);
   const dropsOldNames = objects.some(({ change, kind }) => change === 'Deleted' && kind === 'EndpointSlice');
+  const addsDefaultPolicy =
+    first.spec?.networkPolicy === undefined &&
+    objects.some(({ change, kind }) => change === 'Created' && kind === 'NetworkPolicy');
   const [from, to] = [settingsOf(before.objects), settingsOf(final)];
   const lowerQuota = from && to && quotaOf(to.member) < quotaOf(from.member) ? quotaOf(to.member) : undefined;
   const remarks = [
@@ -252,12 +255,16 @@ export const simulate = (
     ...(dropsOldNames
       ? [`clients can no longer use the old Pods' DNS names, or that of Service ${current.spec.takeover?.service}`]
       : []),
+    ...(addsDefaultPolicy ? [CLOSES] : []),
     ...changes(SCHEDULE_KEY),
     ...changes(SECOND_SCHEDULE_KEY).map((remark) => `in the second store, ${remark}`),
     ...(closes ? [stopRemark(live.quorum.status?.version)] : []),
   ];
   return { ...omitUndefined({ refusal, lowerQuota }), ...run, remarks, objects };
 };
+
+const CLOSES =
+  'while etcd does not authenticate its clients, only those in this namespace can connect. List others in spec.networkPolicy.clients';
 
 /** Undefined if nothing could be rendered. */
 const settingsOf = (objects: Objects): Settings | undefined => {

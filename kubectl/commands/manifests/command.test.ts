@@ -15,6 +15,7 @@ import {
   putTlsSecret,
 } from '../../../test/controllers/security/tls-secrets.ts';
 import { clientIdentity } from '../../../test/e2e/own-secrets.ts';
+import { networkPolicies } from '../check/read-installation.ts';
 import { NAMESPACE, runAs } from '../user.fixture.ts';
 import { manifests } from './command.ts';
 
@@ -29,7 +30,7 @@ const printReplicaSets = async (harness: Harness): Promise<ReplicaSet[]> => {
   const { code, output: printed } = await runAs(harness, manifests, { name: 'demo' });
   assert.equal(code, 0, printed);
   const all = parseAllDocuments(printed).map((document) => document.toJS() as ReplicaSet);
-  const [services, sets] = [all.slice(0, -3), all.slice(-3)];
+  const [services, sets] = [all.slice(-5, -3), all.slice(-3)];
   assert.deepEqual(
     services.map(({ kind, metadata }) => `${kind} ${metadata?.name}`),
     ['Service demo', 'Service demo-client'],
@@ -50,6 +51,15 @@ describe('kubectl etcd manifests', () => {
       spec: { clusterRef: { name: 'demo' }, permissions: [{ prefix: '/app/' }] },
     });
     assert.match((await runAs(harness, manifests, { name: 'demo' })).output, /^Warning: demo has 1 EtcdUser\./m);
+  });
+
+  it('prints the NetworkPolicy, so that the cluster stays closed', async () => {
+    const harness = await withMembers({ replicas: 1 });
+    const [policy] = parseAllDocuments((await runAs(harness, manifests, { name: 'demo' })).output);
+    const { kind, metadata, spec } = policy?.toJS() ?? {};
+    assert.deepEqual([kind, metadata.ownerReferences], ['NetworkPolicy', undefined]);
+    assert.deepEqual(spec, harness.get(networkPolicies, 'demo-members')?.spec ?? assert.fail());
+    harness.close();
   });
 
   it('prints one ReplicaSet for each member, which selects its Pod and would recreate it with the same configuration', async () => {

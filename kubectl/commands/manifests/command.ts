@@ -8,6 +8,7 @@ import { printManifests } from '../../cli/print-manifests.ts';
 import { createReader, readCluster } from '../../cli/read.ts';
 import { readUsers } from '../../cli/read-users.ts';
 import { missingIn } from '../../cluster/observed.ts';
+import { networkPolicies } from '../check/read-installation.ts';
 import { buildPlainManifests } from './model.ts';
 
 export const manifests: Command = {
@@ -27,7 +28,8 @@ still manages the cluster. See docs/guides/migrating-away.md`,
     const { signal, deadlineMs } = reader;
     const labelSelector = `${LABELS.cluster}=${name}`;
     const services = await kube.list(resources.services, { namespace, labelSelector, signal, deadlineMs });
-    const found = buildPlainManifests(observed, services.items);
+    const policies = await kube.list(networkPolicies, { namespace, labelSelector, signal, deadlineMs });
+    const found = buildPlainManifests(observed, services.items, policies.items);
     if ('refused' in found) throw new CommandError(found.refused);
     const { items: users = [] } = await readUsers(reader, observed);
     await printManifests(ctx, found);

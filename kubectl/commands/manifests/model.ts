@@ -1,11 +1,15 @@
 /**
- * Builds plain manifests that keep a cluster running without the operator: one ReplicaSet per member, and the Services.
+ * Builds plain manifests that keep a cluster running without the operator: one ReplicaSet per member, the Services and
+ * the NetworkPolicy.
+ *
  * A ReplicaSet adopts a running Pod that matches its selector and has no owner, without restarting it. If that Pod is
  * lost, it is recreated with the same etcd member name and volume.
  */
 
 import type { ReplicaSet } from 'kubernetes-types/apps/v1.js';
 import type { Pod, Service, Volume } from 'kubernetes-types/core/v1.js';
+import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
+import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, GATEWAY_TLS_VOLUME, GROUP, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { withoutDefaultIDs } from '../../../api/user-ids.ts';
@@ -60,27 +64,39 @@ const buildReplicaSet = ({ metadata, spec }: EtcdMember, pod: Pod, gatewaySecret
   };
 };
 
+const plainMetadata = ({ name, namespace, labels = {} }: ObjectMeta = {}): ObjectMeta => ({
+  ...omitUndefined({ name, namespace }),
+  labels: Object.fromEntries(Object.entries(labels).filter(([key]) => !key.startsWith('crossplane.io/'))),
+});
+
 /**
  * Recreates a Service if it is garbage-collected with the EtcdCluster, which can happen if Crossplane is reconciling at
  * that moment (docs/design/deletion.md#orphaning).
  */
-const buildService = ({ metadata = {}, spec = {} }: Service): Service => {
+const buildService = ({ metadata, spec = {} }: Service): Service => {
   const { clusterIP, clusterIPs: _, ipFamilies: __, ipFamilyPolicy: ___, ...others } = spec;
-  const { name, namespace, labels = {} } = metadata;
-  const own = Object.entries(labels).filter(([key]) => !key.startsWith('crossplane.io/'));
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { ...omitUndefined({ name, namespace }), labels: Object.fromEntries(own) },
+    metadata: plainMetadata(metadata),
     spec: { ...(clusterIP === 'None' ? { clusterIP } : {}), ...others },
   };
 };
+
+/** The policy can be lost like a Service, and may be all that keeps other namespaces from the data. */
+const buildPolicy = ({ metadata, spec }: NetworkPolicy): NetworkPolicy => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: plainMetadata(metadata),
+  ...omitUndefined({ spec }),
+});
 
 /** Returns the manifests, or why they cannot be generated now. */
 export const buildPlainManifests = (
   observed: ObservedCluster,
   services: readonly Service[],
-): readonly (ReplicaSet | Service)[] | { readonly refused: string } => {
+  policies: readonly NetworkPolicy[],
+): readonly (ReplicaSet | Service | NetworkPolicy)[] | { readonly refused: string } => {
   const { name } = observed;
   const [members, pods] = [ifKnown(observed.members), ifKnown(observed.pods)];
   if (members === undefined || pods === undefined) return { refused: `The members of ${name} cannot be read.` };
@@ -102,5 +118,5 @@ export const buildPlainManifests = (
       refused: `Every member of ${name} must be serving, with no change in progress. ${status.sentence}`,
     };
   }
-  return [...services.map(buildService), ...sets];
+  return [...policies.map(buildPolicy), ...services.map(buildService), ...sets];
 };

@@ -131,7 +131,7 @@ describe('members that are adopted in place', () => {
       { change: 'Created', kind: 'NetworkPolicy', name: 'demo-members' },
       { change: 'Deleted', kind: 'EndpointSlice', name: 'demo-old-names' },
     ]);
-    assert.match(remarks.join(), /clients can no longer use .* Service mydb/);
+    assert.match(remarks.join(), /clients can no longer use .* Service mydb.*only those in this namespace/);
   });
 
   test('get clients again when the StatefulSet recreates a Pod without the labels', async (harness) => {
