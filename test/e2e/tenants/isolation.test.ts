@@ -152,7 +152,12 @@ test(
           destination: { s3: { endpoint: 'http://127.0.0.1:9', bucket: 'theirs', ...s3 } },
         },
       }) as KubeObject;
-    await tenant.apply(snapshot('as-other', { serviceAccountName: 'tenant' }), snapshot('as-node', {}));
+    const asOther = snapshot('as-other', { serviceAccountName: 'tenant' });
+    // The installed baseline is in Audit mode.
+    for (const privileged of [asOther, one({ image: { repository: 'registry.invalid/etcd' } })])
+      assert.match(await expectRejection(tenant.apply(privileged)), /does not allow without permission to create Pods/);
+    await ns.apply(asOther);
+    await tenant.apply(snapshot('as-node', {}));
     const podOf = (name: string): Promise<Stored<Pod>> =>
       eventually(`EtcdSnapshot ${name} has a Pod`, async () => {
         const pods = await ns.list(allKinds.pods);
