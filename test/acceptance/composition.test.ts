@@ -113,7 +113,7 @@ test(
     await step('cannot exceed the limits of a policy', () => violatePolicy(ns));
     for (const [how, remove] of Object.entries(REMOVALS)) {
       await step(`returns from its retained volumes after ${how}`, async () => {
-        const expected = { retainedVolumes: 3, lastSnapshot: undefined, isSameCluster: true };
+        const expected = { retainedVolumes: 3, lastSnapshot: 'Complete', isSameCluster: true };
         assert.deepEqual(await removeAndReturn(ns, remove), expected);
       });
     }

@@ -172,7 +172,7 @@ test(
 );
 
 test(
-  'a deleted cluster closes its archive, and returns from its volumes, from the archive, or empty',
+  'a deleted cluster closes its archive, and returns from its volumes, from its backups, or empty',
   inNamespace('deleted', async (ns) => {
     const apply = (spec: object = {}) =>
       ns.apply(bucket.secret('s3'), etcdCluster('demo', { replicas: 1, backup, ...spec }));
@@ -203,10 +203,10 @@ test(
     await apply({ storage: { size: '256Mi', medium: 'Memory' } });
     await ready(ns, 'demo', SLOW);
     const { acknowledged, lost } = await writes.stop(await anyMember(ns));
-    assert.deepEqual(
-      [acknowledged > 0, lost, (await getQuorum(ns, 'demo')).status?.restored?.closed],
-      [true, [], true],
-    );
+    const store = bucket.open();
+    const markers = store.list(`${ns.namespace}/demo_archive/${clusterID}/closed/`);
+    const closed = await Array.fromAsync(markers).finally(() => store.close());
+    assert.deepEqual([acknowledged > 0, lost, closed.length], [true, [], 1]);
     await remove();
 
     await apply({ backup: { ...backup, ifExists: 'Ignore' } });

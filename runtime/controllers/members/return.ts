@@ -45,6 +45,7 @@ export const reattachVolumes = async (stepCtx: StepContext, { volumes }: StepOf<
         },
         annotations: {
           [ANNOTATIONS.retainedMember]: null,
+          [ANNOTATIONS.finalSnapshot]: null,
           [ANNOTATIONS.clusterUID]: clusterUID,
           ...stoppedAnnotation(observed.now),
         },

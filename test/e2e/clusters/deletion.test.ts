@@ -7,9 +7,12 @@ import { describe, type TestContext, test } from 'node:test';
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { LABELS } from '../../../api/names.ts';
 import type { Stored } from '../../../runtime/ports/kube.ts';
+import { ensureBucket } from '../bucket.ts';
 import { writer } from '../client.ts';
+import { anyMember, SLOW } from '../disaster.ts';
 import {
   clusterSelector,
+  condition,
   etcdCluster,
   getCluster,
   getQuorum,
@@ -22,8 +25,17 @@ import {
 } from '../etcd-cluster.ts';
 import { eventually, notYet, throughout } from '../eventually.ts';
 import { assertSingleCluster } from '../identity.ts';
-import { allKinds, inNamespace, onSameCluster, type TestNamespace, waitForNamespaceDeletion } from '../namespace.ts';
+import {
+  allKinds,
+  connected,
+  inNamespace,
+  onSameCluster,
+  type TestNamespace,
+  waitForNamespaceDeletion,
+} from '../namespace.ts';
 import { variant } from '../variants.ts';
+
+const { cluster } = await connected();
 
 const remove = (ns: TestNamespace, name: string, cascade: 'background' | 'foreground' | 'orphan'): Promise<string> =>
   ns.kubectl(['delete', 'etcdcluster', name, `--cascade=${cascade}`, '--wait=false']);
@@ -149,6 +161,36 @@ describe('a deleted EtcdCluster', () => {
       t.diagnostic(`writes: ${JSON.stringify(written)}`);
       assert.ok(written.acknowledged > 0);
       assert.deepEqual(written.lost, []);
+    }),
+  );
+
+  test(
+    'has every acknowledged write in its backups before its volumes expire',
+    { skip: (!cluster.local || cluster.s3 === undefined) && 'needs the local cluster with an S3 server' },
+    inNamespace('final', async (ns) => {
+      const bucket = await ensureBucket(cluster, 'final');
+      const backup = { destination: { s3: bucket.location } };
+      await ns.apply(bucket.secret('s3'), etcdCluster('demo', { replicas: 1, backup }));
+      await ready(ns, 'demo', SLOW);
+      await condition(() => getCluster(ns, 'demo'), 'BackupHealthy', { status: 'True' }, SLOW);
+      await using writes = await writer(ns, 'demo');
+      await eventually('the writer has started', () => assert.ok(writes.stats().acknowledged > 10));
+      await remove(ns, 'demo', 'background');
+      await waitForCleanup(ns, 'demo', SLOW);
+      await writes[Symbol.asyncDispose]();
+      await ns.kubectl([
+        'label',
+        'pvc',
+        '-l',
+        LABELS.retainedUntil,
+        '--overwrite',
+        `${LABELS.retainedUntil}=2026-01-01`,
+      ]);
+      await eventually('the volume has expired', async () => assert.deepEqual(await retained(ns), []));
+
+      await ns.apply(etcdCluster('demo', { replicas: 1, backup: { ...backup, ifExists: 'Restore' } }));
+      await ready(ns, 'demo', SLOW);
+      assert.deepEqual((await writes.stop(await anyMember(ns))).lost, []);
     }),
   );
 

@@ -162,7 +162,7 @@ const KINDS = [
 ].join();
 
 /** A finished Job stays with its EtcdSnapshot or EtcdRestore until it expires. */
-const JOB_OF_REQUEST = /^(job\.batch|pod)\/(request-|demo-(second-)?\d+-(snap|test)\b)/;
+const JOB_OF_REQUEST = /^(job\.batch|pod)\/(request-|demo-((second-)?\d+|last-\w+)-(snap|test)\b)/;
 
 /** Deletes the cluster for good, as docs/guides/deletion.md says. Requests such as EtcdSnapshots stay, and so do the stores. */
 export const assertLeavesNothing = async (life: Life): Promise<void> => {
