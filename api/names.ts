@@ -140,6 +140,8 @@ export const ANNOTATIONS = {
   eviction: `${GROUP}/applied-eviction`,
   /** On a Pod: when it left the client Service because it was about to be stopped. */
   divertedAt: `${GROUP}/diverted-at`,
+  /** On a Pod: permissions were revoked while it ran, so the controller restarts it at this time to end all watches. */
+  restartAt: `${GROUP}/restart-at`,
   /** On a Pod: when the client Service last began to select it. */
   openedAt: `${GROUP}/opened-at`,
   /** On a Pod: ID of the container whose cluster ID, member ID and revision the controller last verified. */

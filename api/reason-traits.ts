@@ -215,7 +215,7 @@ const TRAITS = {
   MemberSlow: ['memberProblem'],
   MemoryLow: [],
   SpaceLow: ['memberProblem'],
-  HistoryGrowing: ['clusterWide'],
+  HistoryCompacted: ['informational'],
   SpaceFragmented: [],
   SpaceExhausted: ['memberProblem'],
   DefragWaiting: [],

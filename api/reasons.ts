@@ -206,7 +206,7 @@ export const REASONS = {
   LoginUnsupported:
     'A certificate login needs mutual TLS, and a namespace and name of at most 63 characters together. Recreate the EtcdUser with a password login or a shorter name.',
   UsersNotIsolated:
-    'The applications of EtcdUsers can access keys outside their prefixes. Enable authentication or upgrade etcd, as the message describes.',
+    'The applications of EtcdUsers can access keys outside their prefixes. After a revocation or an alarm, the operator ends this by restarting the members. Otherwise enable authentication or upgrade etcd, as the message describes.',
   SecretNotLabelled:
     'The Secret in spec.passwordSecretRef does not name this EtcdUser in its etcd-operator.cozystack.io/password-for label. Add the label.',
 
@@ -254,13 +254,13 @@ export const REASONS = {
   MemoryLow:
     "The database is larger than the member's memory request or limit. Raise it to about twice the size of the database, which usually needs no restart.",
   SpaceLow:
-    'The database is close to its quota, at which etcd rejects writes, or to the capacity of its volume. Defragment it if most of it is free space. Otherwise delete keys, enable compaction (options.autoCompactionRetention), or raise the limit named in the message: options.quotaBackendBytes or storage.size. With storage.growUpTo, the operator raises both up to that size.',
-  HistoryGrowing:
-    'Old revisions are filling the database, because neither etcd nor a client compacts them. Set options.autoCompactionRetention, for example to 1h, or shorten it.',
+    'The database is close to its quota, at which etcd rejects writes, or to the capacity of its volume. Defragment it if most of it is free space. Otherwise delete keys, or raise the limit named in the message: options.quotaBackendBytes or storage.size. With storage.growUpTo, the operator raises both up to that size.',
+  HistoryCompacted:
+    'The operator discarded the oldest revisions, because they were filling the database. Current values are kept. A client that asks for a discarded revision gets an error and has to read the keys again.',
   SpaceFragmented:
-    'The database file is much larger than the data in it. The operator defragments it when it reaches the quota.',
+    'The database file is much larger than the data in it. The operator defragments it after a compaction, or when it reaches the quota.',
   SpaceExhausted:
-    'The database has reached its quota, so etcd rejects writes. Delete keys and compact (etcdctl compact --physical) until at most three quarters of the quota is in use, or raise options.quotaBackendBytes. The operator then defragments the database and disarms the alarm.',
+    'The database has reached its quota, so etcd rejects writes. The operator compacts and defragments the database, and disarms the alarm. If current values take more than 85% of the quota, delete keys or raise options.quotaBackendBytes.',
   DefragWaiting:
     'The defragmentation is waiting for all members to be ready or for another change to finish. See the message for details.',
   Defragmenting:

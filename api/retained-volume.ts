@@ -17,6 +17,8 @@ export type RetainedMember = {
   readonly deletedAt: number;
   /** The URI of `spec.bootstrap.restore`, and empty if there was none. Earlier releases did not record it. */
   readonly source?: string;
+  /** The default quota in bytes, if the data was written under one. */
+  readonly quota?: number;
 };
 
 /** A later year would need a sign, which a label value cannot have, or exceed the range of a Date. */
@@ -54,13 +56,21 @@ const HEX = /^[0-9a-f]{1,16}$/;
 /** Returns undefined if the annotation is missing or malformed. No member can resume from such a volume. */
 export const parseRetainedMember = (annotation: string | undefined): RetainedMember | undefined => {
   const fields = parseObject(annotation);
-  const { clusterID, memberID, version, peerTls, source } = fields;
+  const { clusterID, memberID, version, peerTls, source, quota } = fields;
   const deletedAt = Date.parse(String(fields.deletedAt));
   if (typeof clusterID !== 'string' || !HEX.test(clusterID)) return undefined;
   if (typeof memberID !== 'string' || !HEX.test(memberID)) return undefined;
   if (typeof version !== 'string' || !/^\d+\.\d+\.\d+$/.test(version)) return undefined;
   if (typeof peerTls !== 'boolean' || Number.isNaN(deletedAt)) return undefined;
-  return { clusterID, memberID, version, peerTls, deletedAt, ...(typeof source === 'string' ? { source } : {}) };
+  return {
+    clusterID,
+    memberID,
+    version,
+    peerTls,
+    deletedAt,
+    ...(typeof source === 'string' ? { source } : {}),
+    ...(typeof quota === 'number' ? { quota } : {}),
+  };
 };
 
 const parseObject = (text: string | undefined): { readonly [field: string]: unknown } => {

@@ -14,8 +14,6 @@ metadata:
   name: archived
 spec:
   version: 3.6.16
-  options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
   backup:
     schedule: "0 3 * * *"
     # After a disaster, applying this file again restores the newest backup.

@@ -21,8 +21,6 @@ metadata:
   name: encrypted
 spec:
   version: 3.6.16
-  options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
   replicas: 1
   backup:
     schedule: "30 2 * * *"

@@ -13,8 +13,6 @@ metadata:
   name: backed-up-without-keys
 spec:
   version: 3.6.16
-  options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
   backup:
     schedule: "0 2 * * *"
     ifExists: Restore

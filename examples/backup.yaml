@@ -15,8 +15,6 @@ metadata:
   name: backed-up
 spec:
   version: 3.6.16
-  options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
   backup:
     schedule: "*/30 * * * *"
     # After a disaster, applying this file again restores the newest backup.

@@ -7,8 +7,6 @@ metadata:
 spec:
   replicas: 3
   version: 3.6.16
-  options:
-    autoCompactionRetention: 1h # the volumes do not grow for history that nothing compacts
   storage:
     size: 2Gi
     growUpTo: 26Gi # enough for the largest quota, 8 GiB

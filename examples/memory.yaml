@@ -7,8 +7,6 @@ metadata:
 spec:
   replicas: 3
   version: 3.6.16
-  options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
   storage:
     medium: Memory
     # The size of each member's tmpfs, which uses the node's memory.

@@ -6,8 +6,6 @@ metadata:
   name: guarded
 spec:
   version: 3.6.16
-  options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
   networkPolicy:
     # Applications. Defaults to all Pods in this namespace.
     clients:

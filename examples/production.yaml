@@ -9,7 +9,6 @@ spec:
   resources: {requests: {cpu: 250m, memory: 1Gi}}
   tls: {managed: true} # mutual TLS for clients and peers, from CAs of this cluster's own
   auth: {enabled: true} # with a generated root password
-  options: {autoCompactionRetention: 1h}
   defragmentation: {schedule: "0 4 * * *"}
   rebalance: true # moves members apart if they had to share a node or zone
   networkPolicy: {} # admits clients from this namespace only

@@ -8,7 +8,6 @@ spec:
   replicas: 3
   version: 3.6.16
   options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
     quotaBackendBytes: 268435456 # also fits volumes of 1Gi
   storage:
     size: 2Gi

@@ -41,8 +41,6 @@ metadata:
   name: orders
 spec:
   version: 3.6.16 # at least the version that created the snapshot
-  options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
   bootstrap:
     restore:
       source:

@@ -62,8 +62,6 @@ metadata:
   name: guests
 spec:
   version: 3.6.16
-  options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
   tls:
     client:
       certManager:

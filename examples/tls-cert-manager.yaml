@@ -53,8 +53,6 @@ metadata:
   name: secured
 spec:
   version: 3.6.16
-  options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
   tls:
     client:
       certManager:

@@ -7,8 +7,6 @@ metadata:
   name: own
 spec:
   version: 3.6.16
-  options:
-    autoCompactionRetention: 1h # etcd keeps every old revision by default
   tls:
     client:
       serverSecretRef: {name: own-server}

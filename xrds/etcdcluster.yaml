@@ -2148,8 +2148,8 @@ spec:
                       pattern: ^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$
                       description: >-
                         History to keep during automatic compaction: in periodic mode a duration such as 30m or 1h30m,
-                        or a number of hours; in revision mode a number of revisions. If 0 or unset, automatic
-                        compaction is disabled.
+                        or a number of hours; in revision mode a number of revisions. The operator also discards the
+                        oldest revisions when they fill the database, unless this is 0.
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]+|([0-9]+([.][0-9]*)?(ns|us|µs|ms|s|m|h))+)$')
                           message: >-

@@ -1467,7 +1467,7 @@ export interface EtcdClusterOptions {
    */
   autoCompactionMode?: EtcdClusterOptionsAutoCompactionMode;
   /**
-   * History to keep during automatic compaction: in periodic mode a duration such as 30m or 1h30m, or a number of hours; in revision mode a number of revisions. If 0 or unset, automatic compaction is disabled.
+   * History to keep during automatic compaction: in periodic mode a duration such as 30m or 1h30m, or a number of hours; in revision mode a number of revisions. The operator also discards the oldest revisions when they fill the database, unless this is 0.
    */
   autoCompactionRetention?: string;
   /**

@@ -2847,6 +2847,10 @@ export interface EtcdQuorumStatus {
    */
   returning?: EtcdQuorumReturning;
   /**
+   * The default quota, in bytes, of the deleted cluster from whose retained volumes this one has resumed.
+   */
+  retainedQuota?: number;
+  /**
    * EtcdMembers that Crossplane has to recreate, because their Pod or volume exists.
    */
   missingMembers?: string[];

@@ -134,14 +134,6 @@ spec:
           annotations:
             summary: The database of {{ $labels.namespace }}/{{ $labels.pod }} is at {{ $value | humanizePercentage }} of its size limit
             runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcddatabasefilling
-        - alert: EtcdHistoryGrowing
-          expr: max by (namespace, etcd_cluster) ( etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""} / etcd_server_quota_backend_bytes > 0.5 and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 7 * 86400) > etcd_server_quota_backend_bytes and changes(etcd_debugging_mvcc_compact_revision[2h]) == 0 and 10 * delta(etcd_debugging_mvcc_keys_total[2h]) < delta(etcd_debugging_mvcc_current_revision[2h]))
-          for: 90m
-          labels:
-            severity: warning
-          annotations:
-            summary: Nothing compacts the history of {{ $labels.namespace }}/{{ $labels.etcd_cluster }}, whose database is at {{ $value | humanizePercentage }} of its quota
-            runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdhistorygrowing
         - alert: EtcdDiskSlow
           expr: histogram_quantile(0.99, sum by (namespace, etcd_cluster, pod, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket{etcd_cluster!=""}[5m]))) > 0.1
           for: 15m

@@ -136,20 +136,6 @@ groups:
         annotations:
           summary: "The database of {{ $labels.namespace }}/{{ $labels.pod }} is at {{ $value | humanizePercentage }} of its size limit"
           runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcddatabasefilling
-      # Half full, due to be full within a week, not compacted, and at most one write in ten adds a key. The alert waits
-      # longer than the hour between etcd's periodic compactions, because a new Pod has no earlier samples.
-      - alert: EtcdHistoryGrowing
-        expr: >-
-          max by (namespace, etcd_cluster) (
-          etcd_mvcc_db_total_size_in_use_in_bytes{etcd_cluster!=""} / etcd_server_quota_backend_bytes > 0.5
-          and predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes[2h], 7 * 86400) > etcd_server_quota_backend_bytes
-          and changes(etcd_debugging_mvcc_compact_revision[2h]) == 0
-          and 10 * delta(etcd_debugging_mvcc_keys_total[2h]) < delta(etcd_debugging_mvcc_current_revision[2h]))
-        for: 90m
-        labels: {severity: warning}
-        annotations:
-          summary: "Nothing compacts the history of {{ $labels.namespace }}/{{ $labels.etcd_cluster }}, whose database is at {{ $value | humanizePercentage }} of its quota"
-          runbook_url: https://github.com/etcd-operator/etcd-operator/blob/main/docs/alerts.md#etcdhistorygrowing
       - alert: EtcdDiskSlow
         expr: >-
           histogram_quantile(0.99, sum by (namespace, etcd_cluster, pod, le)

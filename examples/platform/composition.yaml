@@ -38,7 +38,6 @@ spec:
               storage: {size: {{ toJson .size }}}
               tls: {managed: true}
               auth: {enabled: true}
-              options: {autoCompactionRetention: 1h}
               backup:
                 continuous: {}
                 ifExists: Restore

@@ -26,13 +26,14 @@ export const derivedQuota = (request: RunFunctionRequest, cluster: Cluster): num
 /** Whether the cluster has, or starts with, data that was written without this quota and may exceed it. */
 export const mayExceedQuota = (request: RunFunctionRequest, cluster: Cluster, quota: number): boolean => {
   const { bootstrap, takeover } = cluster.spec;
-  const { returning, pastRestores, recovered, restored, operation } = observedQuorum(request)?.status ?? {};
+  const { returning, retainedQuota, pastRestores, recovered, restored, operation } =
+    observedQuorum(request)?.status ?? {};
   const restoredBytes = restored?.sizeBytes ?? operation?.recovery?.sizeBytes;
   return (
     bootstrap?.restore !== undefined ||
     (restoredBytes !== undefined && !fitsQuota(restoredBytes, quota)) ||
     takeover !== undefined ||
-    returning !== undefined ||
+    (returning !== undefined && (retainedQuota ?? Number.POSITIVE_INFINITY) > quota) ||
     asArray(pastRestores).some(
       ({ outcome, verified }) => outcome === 'Complete' && !fitsQuota(verified?.sizeBytes, quota),
     ) ||

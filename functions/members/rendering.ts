@@ -111,6 +111,7 @@ export const renderingAnnotation = (
  */
 export const hasStartedEmpty = (request: RunFunctionRequest, cluster: Cluster): boolean =>
   wasBootstrapped(request) ||
+  observedQuorum(request)?.status?.retainedQuota !== undefined ||
   existingMembers(request, cluster).some((member) => parsedAnnotation(member).startedEmpty === true);
 
 const renderingSettings = ({ template, restart, quota }: Rendering): Rendering => ({

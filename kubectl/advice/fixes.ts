@@ -68,7 +68,6 @@ export const FIXES = {
   defragment: mayRestart,
   deleteKeys: always('The keys are gone for all clients.'),
   compact: always('This cannot be undone, and watches that lag behind must restart.'),
-  enableCompaction: both(always('Clients can no longer read or watch revisions older than that.'), mayRestart),
 
   // Members and nodes
   bringNodeBack: harmless,

@@ -420,11 +420,6 @@ const GROUPS = [
     page: `${SCALING}#changing-cpu-and-memory`,
   },
   { reasons: ['CrashLooping'], suggest: showEtcdLogs(' --previous'), page: PODS },
-  {
-    reasons: ['HistoryGrowing'],
-    suggest: editField('enableCompaction', 'options.autoCompactionRetention', 'set or lower'),
-    page: `${SPACE}#history-is-not-compacted`,
-  },
   { reasons: ['SpaceLow'], suggest: relieveLowSpace, page: `${SPACE}#diagnosis` },
   { reasons: ['SpaceExhausted'], suggest: freeUpSpace, page: `${SPACE}#writes-are-refused` },
   {

@@ -218,11 +218,7 @@ const convertOptions = (
     if (before !== text) warn(path, `is no longer ignored; the old operator used ${before}`);
   }
   const context = { version, size: String(storage.size), hasClientTls: fields.has('spec.security.tls.serverSecret') };
-  const converted = convertFlags([...written, ...variables], context, warn);
-  if (converted.options?.autoCompactionRetention === undefined) {
-    warn('spec.options.auto-compaction-retention', 'is not set in the new object, so the cluster never compacts');
-  }
-  return converted;
+  return convertFlags([...written, ...variables], context, warn);
 };
 
 /** Handles a cluster that used peer-auto-tls. Returns the name of the peer Secret if the new members need one. */

@@ -44,7 +44,7 @@ const whyUnusable = (
     flags.get('auto-compaction-mode')?.text === 'revision' &&
     !/^\d+$/.test(text)
   )
-    return 'was dropped, so the cluster never compacts. In revision mode it must be a number';
+    return 'was dropped, because in revision mode it must be a number';
   if (name === 'cipher-suites' && flags.get('tls-min-version')?.text === 'TLS1.3')
     return 'has no effect and was dropped, because it only applies to TLS 1.2';
   if (/^grpc-keepalive-(interval|timeout)$/.test(name) && hasClientTls)

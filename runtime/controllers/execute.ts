@@ -36,7 +36,7 @@ import {
 } from './members/operation.ts';
 import { bringUp, restartPods } from './members/restart.ts';
 import { beginReturn, deleteExpired, reattachVolumes } from './members/return.ts';
-import { defragment, disarm } from './members/space.ts';
+import { compact, defragment, disarm } from './members/space.ts';
 import {
   abandonRecovery,
   advanceRecovery,
@@ -121,6 +121,7 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
   Downgrade: downgrade,
   GrowVolumes: growVolumes,
 
+  Compact: compact,
   Defragment: defragment,
   RecordDefrag: recordDefrag,
   DefragmentAsked: defragmentOnRequest,

@@ -25,10 +25,10 @@ import { observeRetainedVolumes } from './members/retained.ts';
 import { observeUnknownMembers } from './members/unknown-members.ts';
 import { observeUnlabelled } from './members/unlabelled.ts';
 import { observedBudget, observedMembers, observedQuorum, observedRestores } from './observe/cluster-objects.ts';
-import { observeCompaction } from './observe/compaction.ts';
 import { observeCpuUse } from './observe/cpu-use.ts';
 import { mustReadEtcdCluster, observeEtcdClusterAndNamespace } from './observe/etcd-cluster.ts';
 import { fetchMemberList, runAlarmProbes, withMetrics } from './observe/etcd-status.ts';
+import { observeHistory } from './observe/history.ts';
 import { observedImageChecks } from './observe/image-checks.ts';
 import { observeLatencies } from './observe/latencies.ts';
 import { isLocalVolume } from './observe/nodes.ts';
@@ -39,6 +39,7 @@ import { observedVolume } from './observe/volumes.ts';
 import { observeTakeover } from './takeover/observe.ts';
 import { listOldEndpoints, trustedOldMembers } from './takeover/old-members.ts';
 import { withOldPeers } from './takeover/old-peers.ts';
+import { withPermissionChecks } from './users/permission-checks.ts';
 
 /** Collects the information that a user needs to choose a recovery after quorum loss. */
 const observeRecoverySources = (
@@ -74,7 +75,9 @@ const observePodsAndMembers = async (
   const volumes = await Promise.all(
     storedVolumes.map((volume) => observedVolume(ctx, volume, probedPods, quorum?.status.restoring, signal)),
   );
-  const pods = await runAlarmProbes(ctx, cluster, probedPods, signal);
+  const alarmed = await runAlarmProbes(ctx, cluster, probedPods, signal);
+  const pods =
+    quorum?.status.authEnabled === true ? await withPermissionChecks(ctx, cluster, alarmed, signal) : alarmed;
   const memberOf = new Map(
     [...storedPods, ...storedVolumes].map(({ metadata }) => [metadata.uid, metadata.labels?.[LABELS.member]]),
   );
@@ -129,13 +132,13 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
   const unlabelled = await observeUnlabelled(ctx, cluster, members, quorum?.spec.replicas === 0, signal);
   const archive = findOwnArchive(ctx.caches.schedules.byIndex(clusterKey(cluster)));
   const restores = observedRestores(ctx, cluster, archive);
+  const history = observeHistory(ctx, cluster, quorum?.status.clusterID, queryable);
   const hasUsers = ctx.caches.users.byIndex(clusterKey(cluster)).some(({ status }) => status?.secretName !== undefined);
-  const [membership, retained, previousVolumes, hasLocalVolume, history, owners] = await Promise.all([
+  const [membership, retained, previousVolumes, hasLocalVolume, owners] = await Promise.all([
     fetchMemberList(ctx, cluster, queryable, signal),
     observeRetainedVolumes(ctx, cluster, quorum, signal),
     observePreviousVolumes(ctx, cluster, quorum, members, signal),
     observeLocalVolume(ctx, cluster, quorum?.status.voters ?? [], members, signal),
-    observeCompaction(ctx, cluster, pods, signal),
     observeEtcdClusterAndNamespace(ctx, cluster, mustReadEtcdCluster({ members, quorum, budget, restores }), signal),
   ]);
 

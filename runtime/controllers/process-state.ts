@@ -1,8 +1,9 @@
 /** What the controller remembers between reconciles. It must work correctly after losing all of it in a restart. */
 
 import type { CpuUse } from '../core/cluster/cpu-use.ts';
+import type { TrackedHistory } from '../core/cluster/history.ts';
 import type { Latencies } from '../core/cluster/latency.ts';
-import type { CompactionStats, Observed, WrittenEntries } from '../core/cluster/observed.ts';
+import type { Observed, WrittenEntries } from '../core/cluster/observed.ts';
 import { createStatusThrottle } from '../core/report/status-throttle.ts';
 import type { KubeObject, Stored } from '../ports/kube.ts';
 import { createSilentNodes, type SilentNodes } from './silent-nodes.ts';
@@ -16,8 +17,8 @@ export type ProcessState = {
   readonly revisions: Map<string, bigint>;
   /** The last revision that this process observed for each cluster, by `clusterKey`. Reported on quorum loss. */
   readonly lastSeen: Map<string, NonNullable<Observed['lastSeen']>>;
-  /** The uncompacted history of each cluster, by `clusterKey`, and when to repeat a sample that failed. */
-  readonly compactions: Map<string, { readonly history: CompactionStats | undefined; readonly retryAt?: number }>;
+  /** The growth and the compactions of each cluster's database, by `clusterKey`. */
+  readonly histories: Map<string, TrackedHistory>;
   /** The comparison of each cluster's members, by `clusterKey`, with the Raft index of its last sample. */
   readonly latencies: Map<
     string,
@@ -36,6 +37,8 @@ export type ProcessState = {
    * through the Raft log, so a cluster in steady state must not be queried on every reconcile.
    */
   readonly authStatusCache: Map<string, { readonly at: number; readonly enabled: boolean }>;
+  /** The time of each cluster's latest round of restarts for revoked permissions, by `clusterKey`. */
+  readonly revocationRounds: Map<string, number>;
   /** The takeovers, by `clusterKey`, whose old members are verified by their fully qualified names. */
   readonly fullNames: Set<string>;
   /**
@@ -61,12 +64,13 @@ export const incarnationKey = (namespace: string, name: string): string => `${na
 export const createProcessState = (): ProcessState => ({
   revisions: new Map(),
   lastSeen: new Map(),
-  compactions: new Map(),
+  histories: new Map(),
   latencies: new Map(),
   cpuUse: new Map(),
   unresponsive: new Map(),
   silentNodes: createSilentNodes(),
   authStatusCache: new Map(),
+  revocationRounds: new Map(),
   fullNames: new Set(),
   deleted: new Set(),
   reserveStatusWrite: createStatusThrottle(),
@@ -77,9 +81,10 @@ export const createProcessState = (): ProcessState => ({
 });
 
 export const forgetCluster = (state: ProcessState, key: string): void => {
-  const { lastSeen, compactions, latencies, cpuUse, authStatusCache, fullNames, imageCheckedAt } = state;
-  for (const byCluster of [lastSeen, compactions, latencies, cpuUse, authStatusCache, fullNames, imageCheckedAt])
+  const { lastSeen, histories, latencies, cpuUse, authStatusCache, fullNames, imageCheckedAt } = state;
+  for (const byCluster of [lastSeen, histories, latencies, cpuUse, authStatusCache, fullNames, imageCheckedAt])
     byCluster.delete(key);
+  state.revocationRounds.delete(key);
 };
 
 const MAX_TRACKED_OBJECTS = 2_000;

@@ -6,6 +6,7 @@
 import type { Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { activeAlarms } from '../core/cluster/alarms.ts';
+import { sizeRecheckMs } from '../core/cluster/history.ts';
 import type { Observed } from '../core/cluster/observed.ts';
 import type { Step } from '../core/cluster/steps.ts';
 import { isAction } from '../core/cluster/steps.ts';
@@ -13,6 +14,7 @@ import type { Setback } from '../core/evaluate.ts';
 import { withOutcome } from '../core/evaluate.ts';
 import { type Decision, planAgain } from '../core/plan.ts';
 import { eventDetails } from '../core/report/step-events.ts';
+import { nextRoundInMs } from '../core/rollout/enforcement.ts';
 import { eventForStep, traitsOf } from '../core/step-traits.ts';
 import { withTimeout } from '../ports/clock.ts';
 import { isKubeError, REJECTION_REASONS } from '../ports/kube.ts';
@@ -111,10 +113,11 @@ const trackRevisions = (ctx: ControllerContext, { clusterState }: Decision, obse
   }
 };
 
-/** When the first of the holds wants to be looked at again. */
-const recheckDelayMs = ({ holds }: Decision, resyncMs: number): number => {
+/** When the first of the holds wants to be looked at again, or something else is due. */
+const recheckDelayMs = ({ holds, clusterState }: Decision, resyncMs: number): number => {
   const delays = holds.map((hold) => hold.recheckMs ?? (hold.do === 'AskHuman' ? MANUAL_ACTION_REQUEUE_MS : resyncMs));
-  return delays.length === 0 ? resyncMs : Math.min(...delays);
+  const timers = [sizeRecheckMs(clusterState.observed), nextRoundInMs(clusterState)];
+  return Math.min(...timers, ...(delays.length === 0 ? [resyncMs] : delays));
 };
 
 /** Records in the status why there is nothing to do, and requeues when a hold or a status update is due. */
@@ -296,7 +299,8 @@ export const createReconciler = (
       // These two depend on more than the observation.
       await recordNamespace(ctx, observed, signal);
       await ownership.ensure(observed, signal);
-      return { decision: earlier, outcome: 'idle', requeueAfterMs: resyncMs(), unplanned: observed };
+      const requeueAfterMs = Math.min(resyncMs(), sizeRecheckMs(observed));
+      return { decision: earlier, outcome: 'idle', requeueAfterMs, unplanned: observed };
     }
     const decision = await planChecked(ctx, observed, { setbacks }, signal);
     const since = { now: ctx.clock.now(), elapsed: ctx.clock.elapsed() };

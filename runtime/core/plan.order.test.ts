@@ -323,14 +323,16 @@ const ORDER: Readonly<Record<string, Order>> = {
     both: () => withQuorum(behindBackups(), { status: { writesBlockedAt: since } }),
   },
   'reopenArchive, clearCorruptAlarm': { free: 'reopenArchive waits for half a minute at most' },
-  'clearCorruptAlarm, clearSpaceAlarm': {
-    both: () =>
-      observed(
+  'clearCorruptAlarm, compactHistory': { free: 'compactHistory does nothing during a CORRUPT alarm' },
+  'compactHistory, clearSpaceAlarm': {
+    both: () => ({
+      ...observed(
         ...BOOTSTRAPPED,
-        'alarm CORRUPT b1',
         'alarm NOSPACE b1',
-        ...[0, 1, 2].map((i) => voter(i).replace(' | volume', ' | hash 7/9/1 | space 4/3/16 | volume')),
+        ...[0, 1, 2].map((i) => voter(i).replace(' | volume', ' | space 16/13/16 | volume')),
       ),
+      history: { compacted: 0n, recentFrom: 8n },
+    }),
   },
 
   'deleteLeftovers, unknownMembers': { free: 'leftovers belong to no member that etcd lists' },
@@ -398,7 +400,8 @@ const ORDER: Readonly<Record<string, Order>> = {
     free: 'mutually exclusive: adopted members have left before a recovery',
   },
   'deleteLostVolumes, defragment': { free: 'one deletes volumes of a former cluster, the other changes no volume' },
-  'defragment, moveLeaderOnRequest': { both: () => fullWithLeadRequest('defrag now all') },
+  'defragment, defragmentCompacted': { both: () => compactedWithLeadRequest('defrag now all') },
+  'defragmentCompacted, moveLeaderOnRequest': { both: () => compactedWithLeadRequest() },
   'moveLeaderOnRequest, growStorage': {
     free: 'leadership is transferred in one call, and neither depends on the other',
   },
@@ -431,15 +434,16 @@ const ORDER: Readonly<Record<string, Order>> = {
 };
 
 const HOSTED = 'running ready voter proven host=ready';
-const fullWithLeadRequest = (...more: readonly string[]): Observed =>
-  observed(
+const compactedWithLeadRequest = (...more: readonly string[]): Observed => ({
+  ...observed(
     ...BOOTSTRAPPED,
-    'alarm NOSPACE b1',
     ...more,
     ...[0, 1, 2].map((i) =>
-      voter(i, HOSTED).replace(' | volume', ' | space 16/15/16 | volume').replace('slot 1', 'slot 1 lead'),
+      voter(i, HOSTED).replace(' | volume', ' | space 14/3/16 | volume').replace('slot 1', 'slot 1 lead'),
     ),
-  );
+  ),
+  history: { compacted: 5n, recentFrom: 8n },
+});
 
 /** A takeover whose StatefulSet still has a labelled Pod for a member that has left. */
 const withRemovedOldPod = (): Observed => {

@@ -58,6 +58,7 @@ import { pause, recreatePods } from './members/restart.ts';
 import { labelAgain } from './members/unlabelled.ts';
 import { dataLost, quorumLost, waitForMemberList } from './quorum-loss/quorum.ts';
 import { deleteLostVolumes, recoverQuorum } from './quorum-loss/recovery.ts';
+import { compactHistory, defragmentCompacted } from './repair/compaction.ts';
 import { clearCorruptAlarm } from './repair/corrupt.ts';
 import { clearSpaceAlarm, spaceExhausted } from './repair/space.ts';
 import { prepareRestore, restoreInPlace } from './restore/in-place.ts';
@@ -236,8 +237,11 @@ export const PHASES: readonly Phase[] = [
     compareWithBackups,
     // etcd rejects all writes of a cluster that was paused, and its members are not ready, until this rule has run.
     reopenArchive,
-    // etcd rejects all writes until these alarms are disarmed.
+    // etcd rejects all writes and compactions until this alarm is disarmed.
     clearCorruptAlarm,
+    // Frees the space that clearSpaceAlarm returns to the volume.
+    compactHistory,
+    // etcd rejects all writes until this alarm is disarmed.
     clearSpaceAlarm,
   }),
   phase('members', isListedWithoutOperation, MEMBERSHIP, {
@@ -300,6 +304,8 @@ export const PHASES: readonly Phase[] = [
     // Requires every member to be serving. It precedes spaceExhausted because the user may have requested it to resolve
     // the alarm that spaceExhausted reports.
     defragment,
+    // A requested defragmentation also moves the clients away first.
+    defragmentCompacted,
     ...forRequests({
       // Rollouts and defragmentation also transfer leadership and would immediately undo this.
       lead: { moveLeaderOnRequest },

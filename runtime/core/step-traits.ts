@@ -141,6 +141,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   Downgrade: { ...DEFAULTS, event: events.downgrade },
   GrowVolumes: { ...DEFAULTS, backsOff: true },
 
+  Compact: { ...DEFAULTS, timeoutMs: undefined },
   Defragment: { ...DEFAULTS, timeoutMs: undefined, event: events.defragment, departure: departureOfDefrag },
   RecordDefrag: DEFAULTS,
   DefragmentAsked: { ...DEFAULTS, timeoutMs: undefined, event: events.defragmentAsked, departure: departureOfDefrag },

@@ -898,6 +898,10 @@ spec:
                   properties:
                     members: {type: array, maxItems: 32, items: {type: string}, description: Names of the EtcdMembers that have a volume.}
                     deletedAt: {type: string, format: date-time, description: When the EtcdCluster was deleted.}
+                retainedQuota:
+                  type: integer
+                  format: int64
+                  description: The default quota, in bytes, of the deleted cluster from whose retained volumes this one has resumed.
                 missingMembers:
                   type: array
                   maxItems: 10

@@ -239,6 +239,8 @@ export type EtcdMemberClient = {
   userChangePassword(name: string, password: string, call?: EtcdCall): Promise<void>;
   /** Logs in as this user and discards the token. The client's own credentials are neither used nor affected. */
   checkPassword(name: string, password: string, call?: EtcdCall): Promise<EtcdPasswordCheck>;
+  /** Whether the member refuses to list the roles for a client that is no user. Default deadline 2 s. */
+  checksPermissions(call?: EtcdCall): Promise<boolean>;
   /** Succeeds if the user already has the role. */
   userGrantRole(name: string, role: string, call?: EtcdCall): Promise<void>;
   userRevokeRole(name: string, role: string, call?: EtcdCall): Promise<void>;
@@ -349,8 +351,6 @@ export type EtcdMetrics = {
    * which compacts the in-memory index.
    */
   readonly compaction?: 'none' | 'running' | 'finished';
-  /** The number of keys at the current revision. */
-  readonly keys: bigint | undefined;
   readonly quotaBackendBytes: bigint | undefined;
   /**
    * The auth revision that this member has applied, read without a Raft entry. A restore resets it to the snapshot's,

@@ -22,7 +22,7 @@ for (const size of ['200Mi', '1Gi']) {
       assert.ok(member);
       let writes = 0;
       const fill = async (): Promise<void> => {
-        for (; ; writes += 1) await put(ns, member, 'key', String(writes).padEnd(MIB, '.'));
+        for (; ; writes += 1) await put(ns, member, `key-${writes}`, String(writes).padEnd(MIB, '.'));
       };
       // The controller defragments a file with enough free pages and re-enables writes, so keep filling it until that
       // no longer helps.

@@ -70,7 +70,9 @@ test(
   inNamespace('go-commands', async (ns, t) => {
     const bucket = await ensureBucket(ns.cluster, 'backups');
     const backup = { schedule: '0 0 1 1 *', destination: { s3: bucket.location } };
-    await ns.apply(bucket.secret('s3'), etcdCluster('demo', { options: { quotaBackendBytes: 80 * MIB }, backup }));
+    // The retention leaves the compaction to the user.
+    const options = { quotaBackendBytes: 80 * MIB, autoCompactionRetention: '0' };
+    await ns.apply(bucket.secret('s3'), etcdCluster('demo', { options, backup }));
     await ready(ns, 'demo', TIMEOUT);
     const terminal = await openTerminal(ns, t);
     await terminal.type('kubectl etcd status demo', /leader/);

@@ -1,21 +1,17 @@
-/** Follows the remedies that depend on Crossplane, a store or etcd's own compaction, which the harness lacks. */
+/** Follows the remedies that depend on Crossplane or a store, which the harness lacks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { waitUntilArchived } from '../e2e/archive.ts';
 import { ensureBucket } from '../e2e/bucket.ts';
-import { put, read, writer } from '../e2e/client.ts';
+import { put, read } from '../e2e/client.ts';
 import { anyMember, loseNamespace, SLOW } from '../e2e/disaster.ts';
-import { condition, edit, etcdCluster, getCluster, podOf, ready } from '../e2e/etcd-cluster.ts';
+import { edit, etcdCluster, podOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
-import { MIB } from '../e2e/free-space.ts';
 import { connected, inNamespace, type TestNamespace } from '../e2e/namespace.ts';
 import { editAsSuggested, waitForSuggestion } from './plugin/advice.ts';
 import { openTerminal } from './plugin/terminal.ts';
 
 const { cluster } = await connected();
-
-const until = (ns: TestNamespace, type: string, wanted: Parameters<typeof condition>[2]) =>
-  condition(() => getCluster(ns, 'demo'), type, wanted, SLOW);
 
 const labelPods = (ns: TestNamespace): Promise<string> =>
   edit(ns, 'demo', { podMetadata: { labels: { edited: 'true' } } });
@@ -23,34 +19,16 @@ const waitForLabel = (ns: TestNamespace): Promise<void> =>
   eventually('the Pod has the label', async () => assert.ok((await podOf(ns, 'demo-0')).metadata.labels?.edited), SLOW);
 
 test(
-  'Crossplane is resumed, and history is compacted',
+  'Crossplane is resumed',
   inNamespace('remedies', async (ns, t) => {
     const terminal = await openTerminal(ns, t);
-    await ns.apply(etcdCluster('demo', { options: { quotaBackendBytes: 64 * MIB } }));
+    await ns.apply(etcdCluster('demo'));
     await ready(ns, 'demo', SLOW);
-    const overwrite = async (times: number): Promise<void> => {
-      for (let n = 0; n < times; n += 1) await put(ns, await anyMember(ns), 'same', 'x'.repeat(MIB));
-    };
-    await overwrite(8);
 
     await ns.kubectl(['annotate', 'etcdcluster', 'demo', 'crossplane.io/paused=true']);
     await labelPods(ns);
     await terminal.type((await waitForSuggestion(terminal, 'demo', 'resumeCrossplane')).command, /annotated/);
     await waitForLabel(ns);
-
-    // Only growth after the operator's first sample counts, and it has taken one for the edit.
-    await overwrite(26);
-    await until(ns, 'Degraded', { reason: 'HistoryGrowing' });
-    await using writes = await writer(ns, 'demo');
-    await editAsSuggested(terminal, 'enableCompaction', {
-      field: 'options.autoCompactionRetention',
-      sed: 's/^  options:/&\\n    autoCompactionRetention: 10s/',
-    });
-    await ready(ns, 'demo', SLOW);
-    await until(ns, 'Degraded', { status: 'False' });
-    const { acknowledged, lost } = await writes.stop();
-    assert.deepEqual(lost, []);
-    assert.ok(acknowledged > 0);
   }),
 );
 

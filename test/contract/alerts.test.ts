@@ -44,21 +44,6 @@ type Case = {
 const condition = (type: string, reason: string): string =>
   `etcd_operator_cluster_conditions{type="${type}",status="True",reason="${reason}"}`;
 
-/** A member with a quota of 1000 bytes that by default grows with uncompacted history. */
-const historySeries = (
-  cluster: string,
-  { inUse = '600+1x120', revision = '0+100x120', keys = '10x120', compacted = '-1x120' },
-): Series => {
-  const labels = `{namespace="shop",etcd_cluster="${cluster}",pod="${cluster}-0-x"}`;
-  return {
-    [`etcd_server_quota_backend_bytes${labels}`]: '1000x120',
-    [`etcd_mvcc_db_total_size_in_use_in_bytes${labels}`]: inUse,
-    [`etcd_debugging_mvcc_current_revision${labels}`]: revision,
-    [`etcd_debugging_mvcc_keys_total${labels}`]: keys,
-    [`etcd_debugging_mvcc_compact_revision${labels}`]: compacted,
-  };
-};
-
 const ofSchedule = (metric: string): string => `etcd_operator_${metric}{namespace="shop",schedule="orders"}`;
 
 const outage = (phase: string, { cluster = 'orders', available = 'False' } = {}): string =>
@@ -268,20 +253,6 @@ const cases: readonly Case[] = [
       'etcd_server_quota_backend_bytes{namespace="shop",etcd_cluster="orders",pod="orders-0-x"}': '2147483648x30',
       'kubelet_volume_stats_capacity_bytes{namespace="shop",persistentvolumeclaim="orders-0-x"}': '8000000000x30',
       'kubelet_volume_stats_capacity_bytes{namespace="shop",persistentvolumeclaim="other"}': '400000000x30',
-    },
-  },
-  {
-    alert: 'EtcdHistoryGrowing',
-    problem: historySeries('orders', { inUse: '491+1x120' }),
-    firesAfter: 90,
-    labels: { namespace: 'shop', etcd_cluster: 'orders' },
-    summary: 'Nothing compacts the history of shop/orders, whose database is at 59.1% of its quota',
-    harmless: {
-      ...historySeries('quiet', { inUse: '700x120', revision: '5000x120' }),
-      ...historySeries('heartbeats', { inUse: '700+0.001x120' }),
-      ...historySeries('live-keys', { keys: '0+100x120' }),
-      ...historySeries('compacted-hourly', { compacted: '1x59 2x60' }),
-      ...historySeries('small', { inUse: '100+1x120' }),
     },
   },
   {

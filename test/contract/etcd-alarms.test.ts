@@ -20,9 +20,9 @@ async function startMember(version: string) {
   const config = buildConfig(version, place, bench.path('data'), { state: 'new', token: 'a', initialCluster: [place] });
   const clients = stack.adopt(createEtcdClients(), (opened) => opened.close());
   const client = clients.at({ url: place.clientURL });
-  const start = async () => {
+  const start = async (through = client) => {
     const started = await bench.start(version, 'a', etcdConfigFile(config));
-    await eventually(() => client.alarms());
+    await eventually(() => through.alarms());
     return started;
   };
   let etcd = await start();
@@ -30,9 +30,9 @@ async function startMember(version: string) {
   return {
     client,
     loginAs: (name: string) => clients.at({ url: place.clientURL, auth: { username: name, password: name } }),
-    restart: async () => {
+    restart: async (through = client) => {
       await etcd.stop();
-      etcd = await start();
+      etcd = await start(through);
     },
     [Symbol.asyncDispose]: () => resources.disposeAsync(),
   };
@@ -61,6 +61,25 @@ for (const version of memberEtcdVersions) {
       assert.equal(await outcomeOf(app.roleAdd('before')), 'PermissionDenied');
       await member.loginAs('root').arm(WRITE_BLOCK);
       assert.equal(await outcomeOf(app.roleAdd('during')), isolatesAlarms(version) ? 'PermissionDenied' : 'accepted');
+    });
+
+    test('shows that it checks permissions, which 3.5 does on a full database only after a restart', async () => {
+      await using member = await startMember(version);
+      for (const name of ['root', 'app']) await member.client.userAdd(name, name);
+      await member.client.roleAdd('root');
+      await member.client.userGrantRole('root', 'root');
+      await member.client.authEnable();
+      const [root, app] = [member.loginAs('root'), member.loginAs('app')];
+      const checks = async () => [await root.checksPermissions(), await outcomeOf(app.delete('foreign'))];
+      const enforced = [true, 'PermissionDenied'];
+      assert.deepEqual(await checks(), enforced);
+      await root.arm(NO_SPACE);
+      assert.deepEqual(await checks(), isolatesAlarms(version) ? enforced : [false, 'accepted']);
+      await root.disarm(NO_SPACE);
+      assert.deepEqual(await checks(), enforced);
+      await root.arm(NO_SPACE);
+      await member.restart(root);
+      assert.deepEqual(await checks(), enforced);
     });
 
     test('is lifted from a full database so that a member behaves the same before and after a restart', async () => {

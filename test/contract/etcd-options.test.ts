@@ -408,8 +408,8 @@ for (const version of etcdVersionCases) {
       const current = await client.put('key', 'current');
       await eventually(() => assert.rejects(client.countKeys(old), { reason: 'Compacted' }));
       assert.equal(await client.countKeys(current), 1n);
-      const { compactRevision = 0n, keys } = await createEtcdHealthProbe().metrics(member.place.metricsURL);
-      assert.deepEqual([compactRevision > old, keys], [true, 1n]);
+      const { compactRevision = 0n } = await createEtcdHealthProbe().metrics(member.place.metricsURL);
+      assert.ok(compactRevision > old);
     });
 
     test('ignores the keepalive options on TLS connections, which is why the API server rejects them', async () => {

@@ -47,7 +47,11 @@ const CASES: readonly (readonly [behaviour: string, values: string, output: RegE
     'image: {tag: 3.5.4}\nargs: [--tls-min-version=TLS1.3]',
     /default TLS settings(?!.*tlsMinVersion)/s,
   ],
-  ['drops a duration in revision mode', 'autoCompactionMode: revision\nautoCompactionRetention: 1h', /never compacts/],
+  [
+    'drops a duration in revision mode',
+    'autoCompactionMode: revision\nautoCompactionRetention: 1h',
+    /it must be a number/,
+  ],
   [
     "updates selectors for the release's Pods",
     spread('{app.kubernetes.io/instance: shop}'),

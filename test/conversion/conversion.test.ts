@@ -57,13 +57,6 @@ describe('kubectl etcd convert', () => {
     assert.equal((await specOf('restore.yaml')).bootstrap, undefined);
   });
 
-  for (const options of [{ 'auto-compaction-retention': '1d' }, { 'auto-compaction-mode': 'revision' }]) {
-    test(`warns that a cluster with ${JSON.stringify(options)} never compacts`, () => {
-      const old = { apiVersion: 'etcd.aenix.io/v1alpha1', kind: 'EtcdCluster', metadata: { name: 'a' } };
-      assert.match(convertDocuments([{ ...old, spec: { options } }], '-new').warnings.join(), /never compacts/);
-    });
-  }
-
   test('keeps a node selector whose only value is empty', () => {
     const spec = { podTemplate: { spec: { nodeSelector: { 'control-plane': '' } } } };
     const old = { apiVersion: 'etcd.aenix.io/v1alpha1', kind: 'EtcdCluster', metadata: { name: 'a' }, spec };

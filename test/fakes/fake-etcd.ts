@@ -10,6 +10,7 @@
 
 import { createHash, X509Certificate } from 'node:crypto';
 import { parse } from 'yaml';
+import { maxOf } from '../../runtime/core/cluster/bigints.ts';
 import {
   type EtcdAlarm,
   type EtcdAlarmKind,
@@ -202,6 +203,8 @@ type Data = {
   corrupt: boolean;
   /** Unused bytes in the database file, which defragmentation reclaims. */
   freePages: bigint;
+  /** The size that the data had before a compaction, which the file keeps until it is defragmented. */
+  largestSize?: bigint;
   /** The unused bytes that the member still reports as in use. */
   uncounted?: bigint;
   /** The last index of the Raft snapshot that the member was initialized from. */
@@ -220,6 +223,8 @@ type Process = {
   readonly data: Data | undefined;
   running: boolean;
   hung: boolean;
+  /** Whether an alarm was raised while it ran, and has not been cleared since. etcd 3.5 then checks no permissions. */
+  sawAlarmBegin?: boolean;
   /** Whether the client port responds, which it does once the process has seen a leader. */
   serves: boolean;
   readonly ended: Promise<FakeExit>;
@@ -249,6 +254,23 @@ const EMPTY: State = {
 const PAGE = 4096;
 const CHUNK = 32 * 1024;
 
+const sizes = new WeakMap<State, bigint>();
+
+/** The whole pages that the revisions take which a compaction has not discarded. */
+const sizeInUse = (state: State): bigint => {
+  const known = sizes.get(state);
+  if (known !== undefined) return known;
+  const { history, compacted } = state;
+  const older = new Map(history.filter(({ revision }) => revision <= compacted).map((entry) => [entry.key, entry]));
+  const bytes = [...older.values(), ...history.filter(({ revision }) => revision > compacted)].reduce(
+    (sum, { key, value }) => sum + (value === undefined ? 0 : Buffer.byteLength(key) + value.length),
+    0,
+  );
+  const size = BigInt(Math.max(1, Math.ceil(bytes / PAGE)) * PAGE);
+  sizes.set(state, size);
+  return size;
+};
+
 /** Derives an ID as etcd does, from 64 bits of a digest. */
 const deriveId = (...parts: readonly string[]): string =>
   createHash('sha1').update(parts.join('\n')).digest().readBigUInt64BE().toString(16);
@@ -271,7 +293,7 @@ const parseOnce = (configFile: string): Readonly<Record<string, string>> => {
   return file;
 };
 
-/** Cache of the database file for each (immutable) history, because every status call needs its size. */
+/** Cache of the database file for each (immutable) history. */
 const databases = new WeakMap<State['history'], Buffer>();
 
 export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
@@ -366,6 +388,8 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
       if (member === undefined) {
         if (cluster.committed.removed.has(memberId)) end(process, { exitCode: 0, terminationMessage: '' });
       } else if (!(member.isLearner && learnersHeld)) {
+        const [before, after] = [process.data.applied, cluster.committed].map(({ alarms }) => alarms.length > 0);
+        if (before !== after) process.sawAlarmBegin = after === true;
         process.data.applied = cluster.committed;
       }
     }
@@ -742,7 +766,8 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   const buildStatus = (process: Process & { data: Data }): EtcdMemberStatus => {
     const { cluster, memberId, applied } = process.data;
     const leader = leaderSeenBy(process);
-    const size = BigInt(database(process.data).length);
+    const size = sizeInUse(applied);
+    const { largestSize = 0n } = process.data;
     return {
       clusterId: cluster.id,
       memberId,
@@ -753,7 +778,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         minor(process.version) < 6 || cluster.committed.downgradeTo === undefined
           ? undefined
           : `${cluster.committed.downgradeTo}.0`,
-      dbSize: size + process.data.freePages,
+      dbSize: maxOf([largestSize, size]) + process.data.freePages,
       dbSizeInUse: size + (process.data.uncounted ?? 0n),
       dbSizeQuota: minor(process.version) < 6 ? undefined : 2_147_483_648n,
       raftIndex: leader === undefined ? applied.index : cluster.committed.index,
@@ -1008,6 +1033,11 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
           if (enabled) commit(cluster, {});
           return enabled ? 'onForRoot' : 'off';
         }),
+      checksPermissions: (call) =>
+        perform(read('checksPermissions', call), [], (process, refuse) => {
+          requireServing(process, { quorum: true }, refuse);
+          return process.data.applied.auth.enabled && (minor(process.version) > 5 || process.sawAlarmBegin !== true);
+        }),
       authRevision: (call) => readAuth(read('authRevision', call), [], ({ revision }) => revision),
       authEnable: (call) => changeAuth('authEnable', call, [], authChanges.enable),
       authDisable: (call) => changeAuth('authDisable', call, [], authChanges.disable),
@@ -1102,6 +1132,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         perform(change('defragment', call, 60_000), [], (process, refuse) => {
           admit(process, endpoint, { admin: true }, refuse);
           process.data.freePages = 0n;
+          process.data.largestSize = 0n;
           process.data.uncounted = 0n;
         }),
 
@@ -1116,6 +1147,10 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
             throw refuse('FutureRevision', 'etcdserver: mvcc: required revision is a future revision');
           }
           const compactRevision = cluster.committed.compacted;
+          for (const { data } of processesOf(cluster)) {
+            const size = sizeInUse(data.applied);
+            if (size > (data.largestSize ?? 0n)) data.largestSize = size;
+          }
           commit(cluster, { compacted: revision });
           for (const etcdProcess of processesOf(cluster)) {
             if (etcdProcess.data === undefined || etcdProcess.data.applied.revision < revision) continue;
@@ -1257,7 +1292,6 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
           currentRevision: applied.revision,
           compactRevision: applied.compacted,
           compaction: compactionHashes.has(process) ? 'finished' : 'none',
-          keys: keysAt(applied, applied.revision),
           quotaBackendBytes: 2_147_483_648n,
           authRevision: applied.auth.revision,
         };

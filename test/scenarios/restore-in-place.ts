@@ -1,12 +1,13 @@
 /** Simulates EtcdRestores and the steps of runtime/controllers/restore/in-place.ts. */
+
 import type { EtcdQuorumPastRestore, EtcdQuorumRestoring } from '../../api/generated/etcdquorum.gen.ts';
 import { incarnationName } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { maxOf } from '../../runtime/core/cluster/bigints.ts';
 import type { ObservedRestore } from '../../runtime/core/cluster/observed.ts';
 import type { StepOf } from '../../runtime/core/cluster/steps.ts';
 import type { Decision } from '../../runtime/core/plan.ts';
 import type { Cause } from '../../runtime/core/report/status-input.ts';
-import { maxRevision } from '../../runtime/core/restore/in-place.ts';
 import { restoreStatus } from '../../runtime/core/restore/restore-report.ts';
 import { resolveSource } from '../../runtime/core/restore/restores.ts';
 import { seedPodName } from '../../runtime/core/restore/seeding.ts';
@@ -93,7 +94,7 @@ function* complete(
   const pastRestores = withPastRestore(sim, decision, restoring, {
     outcome: 'Complete',
     clusterID: step.clusterID,
-    revisionBefore: String(maxRevision([...floors, BigInt(restoring.revisionBefore ?? '0')])),
+    revisionBefore: String(maxOf([...floors, BigInt(restoring.revisionBefore ?? '0')])),
     revisionAfter: String(step.revision),
   });
   const change = { clusterID: step.clusterID, operation: undefined, restoring: undefined, pastRestores };

@@ -147,6 +147,8 @@ export const describeStep = (step: Step): string => {
         .map(({ name }) => `Pod ${name}`)
         .concat(step.volumes.map(({ name }) => `volume ${name}`))
         .join(', ')}${step.keep === true ? ' (released, not deleted)' : ''}`;
+    case 'Compact':
+      return `Compact ${step.revision}: ${step.why}`;
     case 'Defragment':
       return `Defragment ${step.target}: ${step.why}`;
     case 'RecordDefrag':

@@ -88,6 +88,7 @@ export const STEP_COVERAGE = {
   CopySigningKeys: ACCESS,
   RecordGrowth: SIZES,
   GrowVolumes: SIZES,
+  Compact: SIZES,
   Defragment: SIZES,
   RecordDefrag: SIZES,
   DefragmentAsked: SIZES,

@@ -14,7 +14,6 @@ const TITLES: ReadonlyMap<string, string> = new Map([
   ['OldMemberDown', 'Adopted member down'],
   ['Proving', 'Verifying member'],
   ['Returning', 'Recreating from retained volumes'],
-  ['HistoryGrowing', 'History not compacted'],
   ['SpaceLow', 'Database nearly full'],
   ['SpaceExhausted', 'Database full'],
   ['SpaceFragmented', 'Database fragmented'],

@@ -150,6 +150,7 @@ export class EtcdChannel extends Etcd3 {
     request: object,
     options: {
       readonly token: string | undefined;
+      readonly hidesCertificate?: boolean | undefined;
       readonly deadline: Date;
       readonly onStarted: (call: InFlightRequest) => void;
     },
@@ -172,7 +173,7 @@ export class EtcdChannel extends Etcd3 {
               return { answer: responseDeserialize(bytes) as TResponse, fields };
             },
             request,
-            metadataWith(options.token),
+            metadataWith(options.token, options.hidesCertificate),
             { deadline: options.deadline },
             (failure, answer) => {
               if (failure !== null) reject(new GrpcError(failure));
@@ -242,8 +243,10 @@ const methodDefinition = (client: object, method: string): ServiceDefinition[str
   return found;
 };
 
-const metadataWith = (token: string | undefined): Metadata => {
+const metadataWith = (token: string | undefined, hidesCertificate = false): Metadata => {
   const metadata = new Metadata();
   if (token !== undefined) metadata.set('token', token);
+  // etcd ignores the common name of the client certificate in requests that have this header of its JSON gateway.
+  if (hidesCertificate) metadata.set('grpcgateway-accept', '*/*');
   return metadata;
 };

@@ -59,7 +59,6 @@ describe('member metrics', () => {
       clusterVersion: '3.6',
       currentRevision: 1_234_567n,
       compactRevision: 0n,
-      keys: 12n,
       quotaBackendBytes: 8_589_934_592n,
       authRevision: 12n,
     });

@@ -189,6 +189,13 @@ export const createSessionClient = (session: OpenSession): EtcdMemberClient => {
         throw failure;
       }
     },
+    checksPermissions: (call) =>
+      send({ ...read('checksPermissions', call), anonymous: true }, ['Auth', 'RoleList'], {}, () => false).catch(
+        (failure: unknown) => {
+          if (failure instanceof EtcdError && failure.reason === 'AuthRequired') return true;
+          throw failure;
+        },
+      ),
     authRevision: (call) =>
       send(
         read('authRevision', call),

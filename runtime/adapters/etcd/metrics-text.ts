@@ -21,7 +21,6 @@ const VALUES = [
   'etcd_debugging_mvcc_compact_revision',
   'etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count',
   'etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count',
-  'etcd_debugging_mvcc_keys_total',
   'etcd_server_quota_backend_bytes',
   'etcd_debugging_auth_revision',
 ] as const;
@@ -163,7 +162,6 @@ export const readEtcdMetrics = (text: string): EtcdMetrics => {
     ...readCompaction(samples),
     ...readLatencies(samples),
     ...readCpuSeconds(text),
-    keys: parseInteger(samples.get('etcd_debugging_mvcc_keys_total')),
     quotaBackendBytes: parseInteger(samples.get('etcd_server_quota_backend_bytes')),
     // etcd reports 0 until it has opened its database. Auth revisions start at 1.
     authRevision: parseInteger(samples.get('etcd_debugging_auth_revision')) || undefined,

@@ -25,7 +25,7 @@ export type Operation = {
   readonly writes: boolean;
   /** Whether the request names a user, which may not exist. */
   readonly namesUser?: true;
-  /** Sends the request without the client's token, so that it neither needs nor triggers a login. */
+  /** Sends the request as no user at all, so that it neither needs nor triggers a login. */
   readonly anonymous?: true;
   /** For a stream, the maximum time between two messages. */
   readonly deadlineMs: number;
@@ -48,6 +48,7 @@ export const sendRequest = async <TResponse, T>(
   const once = async (token: Token) =>
     call.wire.unary<TResponse>(service, method, request, {
       token: await call.wait(token),
+      hidesCertificate: operation.anonymous,
       deadline: call.deadline,
       onStarted: (sent) => call.onStarted(sent),
     });

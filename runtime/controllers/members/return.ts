@@ -16,10 +16,10 @@ import {
 } from '../writes.ts';
 
 export const beginReturn = async (stepCtx: StepContext, step: StepOf<'BeginReturn'>): Promise<Outcome> => {
-  const { clusterID, clusterUID, members } = step;
+  const { clusterID, clusterUID, members, quota } = step;
   const returning = { members: [...members], deletedAt: new Date(step.deletedAt).toISOString() };
   // The `Resuming` phase records that the members' downtime is planned.
-  await patchQuorumStatus(stepCtx, { phase: 'Resuming', clusterID, clusterUID, returning });
+  await patchQuorumStatus(stepCtx, { phase: 'Resuming', clusterID, clusterUID, returning, retainedQuota: quota });
   return DONE;
 };
 

@@ -164,6 +164,7 @@ export const observedPod = async (
     diverted: role === ROLE_DIVERTED || undefined,
     divertedAt: role === ROLE_DIVERTED ? milliseconds(metadata.annotations?.[ANNOTATIONS.divertedAt]) : undefined,
     openedAt: milliseconds(metadata.annotations?.[ANNOTATIONS.openedAt]),
+    restartAt: milliseconds(metadata.annotations?.[ANNOTATIONS.restartAt]),
     awaitsFiles: awaitsFiles(pod) || undefined,
     config,
     trust: readTrust(pod),

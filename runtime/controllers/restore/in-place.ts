@@ -5,9 +5,9 @@ import type { EtcdQuorumPastRestore, EtcdQuorumRestoring } from '../../../api/ge
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { maxOf } from '../../core/cluster/bigints.ts';
 import type { Step, StepOf } from '../../core/cluster/steps.ts';
 import { incarnationRefs } from '../../core/pods/member-pod.ts';
-import { maxRevision } from '../../core/restore/in-place.ts';
 import { seedPodName } from '../../core/restore/seeding.ts';
 import { resources } from '../../ports/kube.ts';
 import {
@@ -197,7 +197,7 @@ export const completeRestoreInPlace = duringRestore<'CompleteRestoreInPlace'>(as
   const floors = observed.members
     .flatMap(({ volumes }) => volumes)
     .flatMap(({ clusterID, revisionFloor }) => (clusterID === restoring.clusterID ? [revisionFloor ?? 0n] : []));
-  const last = maxRevision([...floors, BigInt(restoring.revisionBefore ?? '0')]);
+  const last = maxOf([...floors, BigInt(restoring.revisionBefore ?? '0')]);
   await patchQuorumStatus(stepCtx, {
     clusterID: step.clusterID,
     operation: undefined,

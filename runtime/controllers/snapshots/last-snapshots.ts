@@ -6,7 +6,6 @@ import { ANNOTATIONS, API_VERSION, clusterLabels, LABELS, LAST_SNAPSHOT_FINALIZE
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { canBlockWrites } from '../../core/cluster/alarms.ts';
 import { keepsUnsavedData } from '../../core/cluster/volume-retention.ts';
-import { isArchiving } from '../../core/lineage/closing.ts';
 import {
   type LastSnapshotDecision,
   type LastSnapshotObserved,
@@ -16,7 +15,7 @@ import {
   planLastSnapshot,
 } from '../../core/snapshots/last-snapshot.ts';
 import type { ObservedCluster } from '../../core/snapshots/snapshot-plan.ts';
-import { findOwnArchive } from '../../core/store/sources.ts';
+import { findOwnArchive, isArchiving } from '../../core/store/sources.ts';
 import { isKubeError, isRejection, resources, type Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { isTerminating } from '../observe/etcd-cluster.ts';

@@ -14,11 +14,13 @@ import {
   listAccounts,
   NO_ACCOUNT,
   nextAccountStep,
+  revokesReads,
   type WantedAccount,
 } from '../../core/users/account.ts';
 import { type EtcdCall, EtcdError, type EtcdMemberClient } from '../../ports/etcd.ts';
 import { servingVoters } from '../certificates/observed-auth.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
+import { revokeAndEndWatches } from './end-watches.ts';
 
 export type KnownAccounts = {
   readonly clusterID: string;
@@ -28,7 +30,11 @@ export type KnownAccounts = {
   readonly accounts: Map<string, Account>;
 };
 
-export type AccountSession = { readonly client: EtcdMemberClient; readonly known: KnownAccounts };
+export type AccountSession = {
+  readonly cluster: ClusterName;
+  readonly client: EtcdMemberClient;
+  readonly known: KnownAccounts;
+};
 
 const STATUS_DEADLINE_MS = 1_000;
 /** Any password shows whether a user has one at all. */
@@ -72,12 +78,13 @@ export const openAccounts = async (
       if (leaderId === undefined) throw unusable(client, 'status', 'the member has no leader');
       // Read before the lists, so that a change in between shows as another revision next time.
       const authRevision = await readAuthRevision(ctx, client, pod.ip, signal);
-      if (before?.clusterID === clusterID && before.authRevision === authRevision) return { client, known: before };
+      if (before?.clusterID === clusterID && before.authRevision === authRevision)
+        return { cluster, client, known: before };
       // Disabling authentication raises the revision too, so this check holds for as long as the lists do.
       if ((await client.authStatus({ signal })) !== 'onForRoot')
         throw unusable(client, 'authStatus', 'authentication is disabled, or the operator is not logged in as root');
       const accounts = listAccounts(await client.userList({ signal }), await client.roleList({ signal }));
-      return { client, known: { clusterID, authRevision, accounts } };
+      return { cluster, client, known: { clusterID, authRevision, accounts } };
     } catch (error) {
       if (!(error instanceof EtcdError)) throw error;
       failure = error;
@@ -132,7 +139,8 @@ const write = (client: EtcdMemberClient, step: AccountWrite, { owner, password, 
  * takes effect is not counted, so the next reconcile sees an unexpected revision and reads everything again.
  */
 export const syncAccount = async (
-  { client, known }: AccountSession,
+  ctx: ControllerContext,
+  { cluster, client, known }: AccountSession,
   owner: NamespacedName,
   wanted: WantedAccount | undefined,
   signal: AbortSignal,
@@ -150,7 +158,8 @@ export const syncAccount = async (
     }
     // A member that confirms a write without applying it would otherwise keep this loop running.
     if (written.has(JSON.stringify(step))) throw unusable(client, step.do, 'the change had no effect');
-    await write(client, step, request);
+    const send = (): Promise<void> => write(client, step, request);
+    await (revokesReads(step, wanted) ? revokeAndEndWatches(ctx, cluster, send, signal) : send());
     written.set(JSON.stringify(step), step.do);
     known.authRevision += 1n;
     if (step.do === 'DeleteRole') known.accounts.delete(username);

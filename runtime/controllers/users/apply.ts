@@ -32,16 +32,16 @@ export type UserContext = ControllerContext & {
 const ACCOUNT_TIMEOUT_MS = 15_000;
 
 const applyAccount = async (
-  { clock, log }: UserContext,
+  ctx: UserContext,
   session: AccountSession,
   owner: NamespacedName,
   wanted: WantedAccount | undefined,
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
-  const steps = await withTimeout(clock, ACCOUNT_TIMEOUT_MS, signal, (limited) =>
-    syncAccount(session, owner, wanted, limited),
+  const steps = await withTimeout(ctx.clock, ACCOUNT_TIMEOUT_MS, signal, (limited) =>
+    syncAccount(ctx, session, owner, wanted, limited),
   );
-  if (steps.length > 0) log.info({ user: etcdUserName(owner), steps }, 'changed an etcd user');
+  if (steps.length > 0) ctx.log.info({ user: etcdUserName(owner), steps }, 'changed an etcd user');
   return steps;
 };
 

@@ -79,10 +79,11 @@ describe('space', () => {
   });
 
   for (const [size, inUse, headroom, fragmented, near] of [
-    [79n, 79n, true, false, false],
+    [79n, 79n, true, true, false],
     [80n, 75n, true, true, true],
     [90n, 10n, true, true, true],
-    [91n, 76n, false, false, true],
+    [91n, 85n, false, true, true],
+    [91n, 86n, false, false, true],
   ] as const) {
     it(`of ${size} with ${inUse} in use and a quota of 100 ${headroom ? 'has' : 'has no'} headroom`, () => {
       const space = { size, inUse, quota: 100n };

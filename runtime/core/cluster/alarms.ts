@@ -28,7 +28,7 @@ export const reportsCorruption = ({ etcd }: ObservedPod): boolean =>
  * Whether a voter may have more free pages than it reports because etcd is rejecting writes. The reported size is no
  * indication, since etcd may have counted only some of the pages that a compaction freed.
  */
-export const mayHideFreePages = ({ etcd }: ObservedPod): boolean =>
+export const mayHideFreePages = ({ etcd }: Pick<ObservedPod, 'etcd'>): boolean =>
   etcd.known && !etcd.value.isLearner && parseAlarms(etcd.value).some(({ alarm }) => alarm === 'NOSPACE');
 
 /** The alarms according to the most up-to-date member, since alarms are replicated through the Raft log. */
@@ -57,6 +57,10 @@ export const activeAlarms = (s: ClusterState): readonly EtcdAlarm[] => {
  * member restarts. Members that restart then reject writes which the others apply, and their data diverges.
  */
 export const isolatesAlarms = (version: string): boolean => compareMinors(version, '3.6.0') >= 0;
+
+/** Whether an alarm may have turned off this voter's permission checks. They are back once it has restarted. */
+export const mayHaveDroppedChecks = ({ etcd }: ObservedPod): boolean =>
+  etcd.known && !etcd.value.isLearner && !isolatesAlarms(etcd.value.version) && parseAlarms(etcd.value).length > 0;
 
 /** `version` is an EtcdQuorum's status.version, which is a range during an upgrade. */
 export const canBlockWrites = (version: string | undefined): boolean =>
@@ -100,8 +104,8 @@ export const reportedSpace = (
 /** Whether at least 10% of the quota is free. With less, the next few writes would raise the alarm again. */
 export const hasHeadroom = ({ size, quota }: Space): boolean => size * 10n <= quota * 9n;
 
-/** Whether defragmentation would help, which is the case when at most 75% of the quota is in use. */
-export const isFragmented = ({ inUse, quota }: Space): boolean => inUse * 4n <= quota * 3n;
+/** Whether defragmentation would leave headroom, which is the case when at most 85% of the quota is in use. */
+export const isFragmented = ({ inUse, quota }: Space): boolean => inUse * 100n <= quota * 85n;
 
 /** Whether to warn that the file has reached 80% of the quota, at which etcd would reject all writes. */
 export const isNearQuota = ({ size, quota }: Space): boolean => size * 5n >= quota * 4n;

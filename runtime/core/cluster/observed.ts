@@ -19,30 +19,10 @@ import type { StoreLocation } from '../store/location.ts';
 import type { OwnArchive } from '../store/sources.ts';
 import type { CpuUse } from './cpu-use.ts';
 import type { Fact, Instant } from './fact.ts';
+import type { History } from './history.ts';
 import type { SecretReason, SeedReason } from './hold-reasons.ts';
 import type { Latencies } from './latency.ts';
 import type { CertificateRole, ObservedCertificate, Trust } from './trust.ts';
-
-export type CompactionSample = {
-  readonly clusterID: string;
-  readonly at: Instant;
-  readonly inUse: bigint;
-  readonly revision: bigint;
-  /** 0 if the database was never compacted. */
-  readonly compactRevision: bigint;
-  readonly keys: bigint;
-};
-
-/** What this process has observed since the last compaction. See compaction.ts. */
-export type CompactionStats = {
-  readonly last: CompactionSample;
-  /** The time of the first sample with this compact revision. */
-  readonly since: Instant;
-  /** The growth since then that is attributed to old revisions. */
-  readonly bytes: bigint;
-  /** Whether `since` follows a compaction or restore, as opposed to being this process's first sample. */
-  readonly wasReset: boolean;
-};
 
 /** The outcome of comparing the hashes of all voters. Members are identified by the names of their Pods. */
 export type HashVerdict = {
@@ -176,6 +156,10 @@ export type ObservedPod = {
   readonly divertedAt?: Instant | undefined;
   /** When the client Service last began to select it. Absent in simulations, and if an earlier release did that. */
   readonly openedAt?: Instant | undefined;
+  /** When it is due to restart, because permissions were revoked while it ran. */
+  readonly restartAt?: Instant | undefined;
+  /** Only asked of etcd 3.5 with authentication, during an alarm. */
+  readonly checksPermissions?: Fact<boolean> | undefined;
   /** Set until Velero has filled the volume, which it does only through this Pod. */
   readonly awaitsFiles?: true | undefined;
   /** The annotation that holds the configuration for etcd's next start. */
@@ -641,8 +625,8 @@ export type Observed = {
   readonly archive?: OwnArchive | undefined;
   /** The highest revision that this process has observed on a verified member, and when it last observed one. */
   readonly lastSeen?: { readonly clusterID: string; readonly revision: bigint; readonly at: Instant } | undefined;
-  /** Absent until this process has taken a sample. */
-  readonly history?: CompactionStats | undefined;
+  /** Absent while no voter responds, and in simulations. */
+  readonly history?: History | undefined;
   /** Absent if slow members are ignored. */
   readonly latencies?: Latencies | undefined;
   /** Only measured before the first member gets a lower CPU limit. */

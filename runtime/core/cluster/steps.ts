@@ -327,6 +327,8 @@ export type Step =
     }
   /** One status write. The function renders the members with it. */
   | { readonly do: 'RecordGrowth'; readonly growth: NonNullable<EtcdQuorumStatus['growth']>; readonly why: string }
+  /** Discards the revisions before this one on all members. Idempotent. */
+  | { readonly do: 'Compact'; readonly revision: bigint; readonly inUse: bigint; readonly why: string }
   /** Returns the free pages of one member's database to the file system. The member does not respond meanwhile. */
   | {
       readonly do: 'Defragment';
@@ -617,6 +619,8 @@ export type Step =
       readonly clusterUID: string;
       readonly members: readonly string[];
       readonly deletedAt: Instant;
+      /** The default quota of the deleted cluster. */
+      readonly quota?: number;
       /** Set if the spec has a source to bootstrap from. */
       readonly skipsRestore?: true;
     }

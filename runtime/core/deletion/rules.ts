@@ -2,6 +2,7 @@
 
 import { LABELS } from '../../../api/names.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { wait } from '../cluster/hold.ts';
 import type { ObservedMember, ObservedVolume } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
@@ -43,7 +44,7 @@ const podsOf = ({ member, prepared }: Slot) => [...member.pods, ...prepared.pods
  */
 const retainedMemberOn = (s: ClusterState, slot: Slot, volume: ObservedVolume): RetainedMember | undefined => {
   const { clusterID, memberID, uid } = volume;
-  const { version, tls } = slot.member.spec;
+  const { version, tls, derivedQuota, options } = slot.member.spec;
   const isReplaced = slot.volume !== undefined && slot.volume.uid !== uid && slot.volume.clusterID === clusterID;
   return isReplaced || clusterID === undefined || memberID === undefined
     ? undefined
@@ -54,6 +55,7 @@ const retainedMemberOn = (s: ClusterState, slot: Slot, volume: ObservedVolume): 
         peerTls: tls?.peer !== undefined,
         deletedAt: s.observed.now,
         source: slot.member.status.bootstrapSource ?? '',
+        ...omitUndefined({ quota: derivedQuota === true ? options?.quotaBackendBytes : undefined }),
       };
 };
 

@@ -8,6 +8,7 @@ import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { LABELS } from '../../../api/names.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
 import { needsDowngrade, validateVersionChange } from '../../../api/upgrade-path.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Instant, known } from '../cluster/fact.ts';
 import { NOTHING, wait } from '../cluster/hold.ts';
 import type { ObservedRetained } from '../cluster/observed.ts';
@@ -114,6 +115,7 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
     clusterUID: etcdCluster.value.uid,
     members: volumes.map(({ member }) => member).toSorted(),
     deletedAt: first.of.deletedAt,
+    ...omitUndefined({ quota: first.of.quota }),
     ...(s.clusterID === undefined && s.quorum.spec.restore !== undefined ? { skipsRestore: true } : {}),
   };
 };
@@ -135,7 +137,10 @@ const reassignVolumes = (s: Recorded, retained: readonly ObservedRetained[]): St
   }
   // The composition function treated this as a new cluster until it saw `status.returning`, and the data may exceed the
   // quota that it derived.
-  return s.slots.some(({ member }) => member.spec.derivedQuota === true)
+  const { retainedQuota = Number.POSITIVE_INFINITY } = s.quorum.status;
+  return s.slots.some(
+    ({ member: { spec } }) => spec.derivedQuota && (spec.options?.quotaBackendBytes ?? 0) < retainedQuota,
+  )
     ? wait('Returning', 'waiting for Crossplane to remove the default quota of a new cluster', RETRY_MS)
     : { do: 'TakeBack', volumes: volumes.map(named) };
 };

@@ -6,13 +6,13 @@
  * with or without an archive.
  */
 
-import type { ArchiveStatus } from '../../../api/backup/archive.ts';
 import { allIsolateAlarms } from '../cluster/alarms.ts';
 import { MEMBERSHIP_AND_CHANGES, wait } from '../cluster/hold.ts';
 import { type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import { type ClusterState, isListed, type Listed } from '../cluster/state.ts';
 import { podsToPause } from '../members/restart.ts';
 import { allPods } from '../pods/member-predicates.ts';
+import { isArchiving } from '../store/sources.ts';
 import { isPaused } from '../takeover/state/old-members.ts';
 
 /** More than the longest flush interval. A store that is down must not keep a cluster from stopping or serving. */
@@ -21,10 +21,6 @@ const REOPEN_TIMEOUT_MS = 30_000;
 
 /** Completes a sentence that starts with the archive's URI. */
 export const STAYS_OPEN = 'stays open and may lack the last writes, because etcd 3.5 cannot block writes safely';
-
-/** Whether an archiver was following this cluster when the status was written. */
-export const isArchiving = (status: ArchiveStatus | undefined, clusterID: string | undefined): boolean =>
-  status?.lagSeconds !== undefined && status.clusterID === clusterID;
 
 /** The revisions of the members that reject writes. */
 const blockedRevisions = ({ occupied }: ClusterState): readonly string[] =>

@@ -3,11 +3,11 @@
  * recreated on empty volumes gets its former cluster ID, which `spec.takeover` may still confirm.
  */
 
+import { maxOf } from '../cluster/bigints.ts';
 import { knownOr } from '../cluster/fact.ts';
 import type { Guard } from '../cluster/rule.ts';
 import type { Recorded } from '../cluster/state.ts';
 import { comparisonOf, hasReached } from '../members/older-data.ts';
-import { maxRevision } from '../restore/in-place.ts';
 import { endUnusedSearch, recordBackupsAhead, requireSearch } from './run-search.ts';
 
 const VALID_MS = { start: 120_000, undecided: Number.POSITIVE_INFINITY };
@@ -23,7 +23,7 @@ export const compareOldMembers: Guard<Recorded> = {
     const comparison = comparisonOf(s.quorum, [s.quorum.controllerUID, clusterID]);
     if (comparison === undefined) return endUnusedSearch(s);
     const { backup, request, result } = comparison;
-    const revision = maxRevision(
+    const revision = maxOf(
       knownOr(s.observed.oldMembers, []).flatMap(({ etcd }) => (etcd.known ? etcd.value.revision : [])),
     );
     const options = { resumes: clusterID, reached: String(revision) };

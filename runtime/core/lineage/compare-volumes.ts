@@ -3,6 +3,7 @@
 import type { Reason } from '../../../api/reasons.ts';
 import { describePreviousVolumes, unlistedVolumes } from '../bootstrap/previous-volumes.ts';
 import { allIsolateAlarms } from '../cluster/alarms.ts';
+import { maxOf } from '../cluster/bigints.ts';
 import { NOTHING, wait } from '../cluster/hold.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isBootstrapped, type Listed } from '../cluster/state.ts';
@@ -15,7 +16,6 @@ import {
   mayHaveOlderData,
   returningVolumes,
 } from '../members/older-data.ts';
-import { maxRevision } from '../restore/in-place.ts';
 import { endUnusedSearch, recordBackupsAhead, requireSearch } from './run-search.ts';
 
 const KEEP_VOLUMES = 'set spec.backup.ifExists to Ignore';
@@ -57,7 +57,7 @@ export const searchNewerBackups: Rule<Bootstrapped> = {
     const { backup, request, result } = comparison;
     // A restore in place needs running members, so compareWithBackups asks for the decision.
     if (result?.reason === 'BackupExists') return undefined;
-    const reached = maxRevision(returningVolumes(s).flatMap(({ revisionFloor }) => revisionFloor ?? []));
+    const reached = maxOf(returningVolumes(s).flatMap(({ revisionFloor }) => revisionFloor ?? []));
     const options = { resumes: s.clusterID, reached: String(reached) };
     const step = requireSearch(s, { backup, request, options, reason: 'Returning', validMs: VALID_MS });
     return step?.do === 'Wait' && step.reason !== 'Returning' ? { ...step, message: withAdvice(step.message) } : step;

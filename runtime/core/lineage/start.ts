@@ -2,7 +2,7 @@
 
 import type { StoredBackups, StoredHistory } from '../../../api/backup/histories.ts';
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
-import { maxRevision } from '../restore/in-place.ts';
+import { maxOf } from '../cluster/bigints.ts';
 import { describeHistories, findHistoryOfSource, findNewest, findTips, type Newest } from './lineage.ts';
 
 export type StartRequest = Pick<NonNullable<EtcdQuorumSpec['backup']>, 'ifExists'> & {
@@ -86,4 +86,4 @@ const MARGIN = 10_000_000_000n;
  * @param traces the last revisions of all histories, and the first revisions of all earlier clusters
  */
 export const firstUnusedRevision = (traces: readonly bigint[]): bigint | undefined =>
-  traces.length === 0 ? undefined : (maxRevision(traces) / MARGIN + 2n) * MARGIN;
+  traces.length === 0 ? undefined : (maxOf(traces) / MARGIN + 2n) * MARGIN;

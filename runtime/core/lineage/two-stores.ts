@@ -1,6 +1,7 @@
 /** Combines the searches of a cluster's two backup destinations into one decision. */
+
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { maxRevision } from '../restore/in-place.ts';
+import { maxOf } from '../cluster/bigints.ts';
 import { isProvisional, MAX_PARENTS, type SearchReport } from './search.ts';
 
 const hasBackups = ({ reason, source, parents }: SearchReport): boolean =>
@@ -22,7 +23,7 @@ const mergeParents = (reports: readonly SearchReport[]): SearchReport['parents']
   );
   const parents = [...byID].map(([clusterID, same]) => ({
     clusterID,
-    revision: String(maxRevision(same.map(({ revision }) => BigInt(revision)))),
+    revision: String(maxOf(same.map(({ revision }) => BigInt(revision)))),
   }));
   return parents.length === 0 ? undefined : parents.slice(0, MAX_PARENTS);
 };
@@ -32,7 +33,7 @@ const mergeBumps = (reports: readonly SearchReport[], chosen: SearchReport): str
   const firstRevisions = reports.flatMap((report) =>
     report.bump === undefined ? [] : BigInt(report.bump) + dataRevision(report),
   );
-  return firstRevisions.length === 0 ? undefined : String(maxRevision(firstRevisions) - dataRevision(chosen));
+  return firstRevisions.length === 0 ? undefined : String(maxOf(firstRevisions) - dataRevision(chosen));
 };
 
 const describeEnds = ({ parents = [] }: SearchReport): string =>

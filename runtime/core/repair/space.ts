@@ -1,8 +1,7 @@
 /**
  * Clears the NOSPACE alarm of a database that has reached its quota. etcd rejects all writes until the alarm is
- * disarmed, even after space has been freed. The controller never compacts, because it cannot know which history
- * clients need. Once the user or etcd's auto-compaction has freed space, it defragments the databases and disarms the
- * alarm.
+ * disarmed, even after space has been freed. Once a compaction has freed space, the controller defragments the
+ * databases and disarms the alarm.
  */
 
 import { formatBytes } from '../../../api/util/bytes.ts';
@@ -23,7 +22,7 @@ import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { healthyOldMember, isAdopted, isHealthy } from '../takeover/state/old-members.ts';
 import { statefulSetMembers } from '../takeover/state/old-pods.ts';
-import { holdRepair, mayRepair } from './repair-budget.ts';
+import { holdRepair, mayRepair, type RepairRecord } from './repair-budget.ts';
 
 export type Measured = {
   readonly name: string;
@@ -32,15 +31,16 @@ export type Measured = {
   /** Its slot, which is charged for repairs. A member that is adopted in place borrows an empty one. */
   readonly slot: Slot;
   readonly space: Space;
+  readonly revision: bigint;
 };
 
 const measureOwn = (s: ClusterState): readonly Measured[] =>
   s.occupied.flatMap((slot) => {
     const { member, memberID: id, pod } = slot;
     const space = spaceOf(slot);
-    return space === undefined || id === undefined || pod === undefined
+    return space === undefined || id === undefined || pod?.etcd.known !== true
       ? []
-      : [{ name: member.name, id, pod: named(pod), slot, space }];
+      : [{ name: member.name, id, pod: named(pod), slot, space, revision: pod.etcd.value.revision }];
   });
 
 export const measureAdopted = (s: ClusterState): readonly Measured[] =>
@@ -48,7 +48,16 @@ export const measureAdopted = (s: ClusterState): readonly Measured[] =>
     const [slot, etcd] = [s.slots[index], healthyOldMember(s, id)?.etcd];
     return slot === undefined || etcd?.known !== true || pod?.deleting !== false
       ? []
-      : [{ name, id, pod: named(pod), slot, space: reportedSpace(etcd.value, slot.member) }];
+      : [
+          {
+            name,
+            id,
+            pod: named(pod),
+            slot,
+            space: reportedSpace(etcd.value, slot.member),
+            revision: etcd.value.revision,
+          },
+        ];
   });
 
 /** The members that report their database size. */
@@ -66,14 +75,18 @@ const withSmallestInUse = (all: readonly Measured[]): readonly Measured[] => {
     : all.map((measured) => ({ ...measured, space: { ...measured.space, inUse: least } }));
 };
 
+/** The healthy voters that report their database size. */
+export const measureHealthy = (s: Listed): readonly Measured[] =>
+  withSmallestInUse(measure(s).filter(({ id }) => isHealthy(s, id)));
+
 /**
  * All members with their database sizes, the leader last. Undefined unless each is a healthy voter that reports them.
  */
 export const measureVoters = (s: Listed): readonly Measured[] | undefined => {
-  const all = measure(s).filter(({ id }) => isHealthy(s, id));
+  const all = measureHealthy(s);
   if (!s.observed.membership.value.members.every(({ id }) => all.some((measured) => measured.id === id)))
     return undefined;
-  return withSmallestInUse(all).toSorted(
+  return all.toSorted(
     (a, b) =>
       Number(a.id === s.leaderID) - Number(b.id === s.leaderID) || a.slot.member.ordinal - b.slot.member.ordinal,
   );
@@ -113,6 +126,14 @@ export const defragmentForSpace = (
   );
 };
 
+/** The members' `autoCompactionRetention`, as the spec has it now. */
+export const retentions = ({ observed }: ClusterState): readonly string[] =>
+  observed.members.flatMap(({ spec }) => spec.options?.autoCompactionRetention ?? []);
+
+/** A retention of zero, in any unit, asks for all revisions to be kept. */
+export const isCompactionForbidden = (s: ClusterState): boolean =>
+  retentions(s).some((retention) => !/[1-9]/.test(retention));
+
 const spaceAlarms = (s: ClusterState): readonly EtcdAlarm[] =>
   activeAlarms(s).filter(({ alarm }) => alarm === 'NOSPACE');
 
@@ -135,6 +156,13 @@ const disarm = (s: ClusterState, all: readonly Measured[]): Step | undefined => 
     ...(one === undefined ? {} : { repair: { member: one.member.name, cause: 'SpaceExhausted' } }),
   };
 };
+
+/**
+ * The repairs that still count when there are new revisions to compact. Clients have written those since the last alarm
+ * was cleared, so that repair has worked, and a client that writes in bursts must not use up the budget.
+ */
+export const withoutSpaceRepairs = (repairs: readonly RepairRecord[]): RepairRecord[] =>
+  repairs.filter(({ cause }) => cause !== 'SpaceFragmented' && cause !== 'SpaceExhausted');
 
 export const clearSpaceAlarm: Rule<Listed> = {
   // A rollout or an expansion may be what ends the alarm.
@@ -186,9 +214,12 @@ export const spaceExhausted: Rule<Listed> = {
     const all = measureVoters(s) ?? [];
     const refused = repairRefused(s, all);
     if (refused !== undefined) return refused;
-    const { snapshotting } = s.observed;
+    const { snapshotting, history } = s.observed;
+    const mayHaveHistory = ({ revision }: Measured): boolean =>
+      history !== undefined && history.compacted < revision && !isCompactionForbidden(s);
     const full = all.filter(({ space }) => !hasHeadroom(space));
-    if (snapshotting !== undefined && full.length > 0 && full.every(({ space }) => isFragmented(space))) {
+    const canShrink = full.length > 0 && full.every((member) => isFragmented(member.space) || mayHaveHistory(member));
+    if (snapshotting !== undefined && canShrink) {
       const message = `etcd rejects writes until its databases are defragmented, which has to wait for EtcdSnapshot ${snapshotting}. Delete that EtcdSnapshot to end the wait`;
       return { ...wait('DefragWaiting', message, RETRY_MS), rank: 'cause' };
     }
@@ -196,10 +227,13 @@ export const spaceExhausted: Rule<Listed> = {
       ({ name, space: { inUse, size, quota } }) =>
         `${name} uses ${formatBytes(inUse)} of its ${formatBytes(size)} file, with a quota of ${formatBytes(quota)}`,
     );
+    const remedy = isCompactionForbidden(s)
+      ? 'Remove options.autoCompactionRetention so that the operator may compact it'
+      : 'Delete keys until at most 85% of the quota is in use';
     return {
       do: 'AskHuman',
       reason: 'SpaceExhausted',
-      message: `etcd rejects writes because a database has reached its quota: ${sizes.join('; ')}. Delete keys and compact until at most three quarters of the quota is in use, or raise options.quotaBackendBytes`,
+      message: `etcd rejects writes because a database has reached its quota: ${sizes.join('; ')}. ${remedy}, or raise options.quotaBackendBytes`,
     };
   },
 };

@@ -12,8 +12,7 @@ import { activeSurge } from '../cluster/surge.ts';
 import { isRegainingMembers } from '../members/regaining.ts';
 import { isTerminal, unreadySince } from '../pods/member-predicates.ts';
 import { NEW_NODE_TIMEOUT_MS } from '../pods/settings-failure.ts';
-import { hasOutdatedTrust } from '../rollout/restarts.ts';
-import { isOutdated } from '../rollout/state/revision.ts';
+import { awaitsRestart } from '../rollout/restarts.ts';
 import { failureOf, isHalted, soaksUntil } from '../rollout/state/rollout.ts';
 import { desiredSize, hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
 
@@ -27,10 +26,9 @@ const PLANNED_PHASES = new Set<Phase | undefined>(['Updating', 'Moving', 'Restor
 
 const previousPhase = (s: ClusterState): Phase | undefined => s.quorum?.status.phase;
 
-/** Whether the member does not match the spec or trusts the wrong set of CAs. */
+/** Whether the member does not match the spec or has to restart for another cause. */
 const needsRestart = (s: ClusterState, slot: Slot): boolean =>
-  isOutdated(slot) ||
-  hasOutdatedTrust(s, slot) ||
+  awaitsRestart(s, slot) ||
   (s.quorum !== undefined && !isHalted(s.rollout) && slot.member.spec.version !== s.quorum.spec.version);
 
 /** Whether the member needed a restart when its Pod started terminating. */

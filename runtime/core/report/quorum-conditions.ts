@@ -8,7 +8,6 @@ import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { foreignServiceWarning, isServedByOthers } from '../bootstrap/foreign-members.ts';
 import { currentCaRotation, describeCaRotation } from '../certificates/ca-change.ts';
 import { activeAlarms, isNearQuota } from '../cluster/alarms.ts';
-import { historyWarning } from '../cluster/compaction.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
 import { toConditionStatus } from '../cluster/conditions.ts';
 import { handshakeFailure } from '../cluster/handshakes.ts';
@@ -173,9 +172,7 @@ const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefine
     };
   }
   const wrongVersion = wrongVersionWarning(s);
-  if (wrongVersion !== undefined) return { reason: 'VersionUnsupported', message: wrongVersion };
-  const history = historyWarning(s);
-  return history === undefined ? undefined : { reason: 'HistoryGrowing', message: history };
+  return wrongVersion === undefined ? undefined : { reason: 'VersionUnsupported', message: wrongVersion };
 };
 
 /** Why the initial restore of a new cluster is not progressing. No member exists yet that could report it. */

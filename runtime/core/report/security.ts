@@ -61,6 +61,19 @@ const tlsGap = (s: ClusterState): Cause | undefined => {
   return gap === undefined ? undefined : { reason: 'TLSNotEnforced', message: `some members still ${gap}` };
 };
 
+/** The message names no member, because each change of it would cost a status write. */
+const permissionsNotEnforced = ({ occupied }: ClusterState): Cause | undefined => {
+  const reason = 'UsersNotIsolated';
+  const pods = occupied.flatMap(({ pod }) => pod ?? []);
+  if (pods.some(({ checksPermissions }) => checksPermissions !== undefined && !knownOr(checksPermissions, false))) {
+    const message =
+      'since its alarm was raised, etcd 3.5 may let any client delete keys and change users, until the alarm is cleared or the members have restarted';
+    return { reason, message };
+  }
+  const message = 'watches that were opened with revoked permissions continue until the members have restarted';
+  return pods.some(({ restartAt }) => restartAt !== undefined) ? { reason, message } : undefined;
+};
+
 /** Any user with the certificate's name has this effect, but root is the only one that is known to exist. */
 const gatewayGap = (s: ClusterState): Cause | undefined => {
   const isReplaced = s.occupied.length > 0 && membersWithoutGatewayCertificate(s).length === 0;
@@ -77,7 +90,7 @@ const gatewayGap = (s: ClusterState): Cause | undefined => {
 export const securityCondition = (s: ClusterState): ConditionValue | undefined => {
   const { tls, auth } = s.quorum?.spec ?? {};
   if (tls?.client === undefined && tls?.peer === undefined && auth?.enabled !== true) return undefined;
-  const gap = tlsGap(s) ?? authNotEnforced(s) ?? gatewayGap(s) ?? userExposure(s.observed);
+  const gap = tlsGap(s) ?? authNotEnforced(s) ?? gatewayGap(s) ?? userExposure(s.observed) ?? permissionsNotEnforced(s);
   if (gap === undefined && isAdopted(s)) {
     const message = 'the operator cannot verify which certificates the adopted members require';
     return { status: 'Unknown', reason: 'AdoptedInPlace', message };

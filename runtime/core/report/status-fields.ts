@@ -30,6 +30,7 @@ const FIELDS = {
   repairs: STEP,
   restored: STEP,
   restoring: STEP,
+  retainedQuota: STEP,
   returning: STEP,
   surge: STEP,
   writesBlockedAt: STEP,

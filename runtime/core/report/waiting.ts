@@ -13,7 +13,8 @@ import { activeSurge, mayRemoveFirst, withoutStandIn } from '../cluster/surge.ts
 import { SUSPENDED } from '../cluster/suspension.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { findSearchProblem, isCheckingVolumes } from '../lineage/compare-volumes.ts';
-import { hasOutdatedTrust } from '../rollout/restarts.ts';
+import { hasOutdatedAccess } from '../rollout/enforcement.ts';
+import { awaitsRestart } from '../rollout/restarts.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
 import { isHalted, soaksUntil } from '../rollout/state/rollout.ts';
 import { waitForFirstSnapshot } from '../takeover/first-snapshot.ts';
@@ -175,13 +176,15 @@ const rolloutProgress = (s: ClusterState): Cause => {
       return { reason: 'Defragmenting', message: `${restarting} is out of service for its defragmentation` };
     const change = currentCaRotation(s);
     if (change !== undefined) return { reason: 'CaChanging', message: describeCaRotation(change) };
+    if (occupied.some((slot) => hasOutdatedAccess(s, slot)))
+      return { reason: 'RollingOut', message: "restarting the members to enforce the users' permissions" };
     // While the last member restarts, the rotation is no longer visible on any running member.
     const before = quorum?.status.conditions?.find(({ type }) => type === 'Progressing');
     if (before?.reason === 'CaChanging') return { reason: 'CaChanging', message: before.message ?? '' };
   }
   const version = quorum?.spec.version;
   const isDone = (slot: Slot): boolean =>
-    slot.serving && !isOutdated(slot) && !hasOutdatedTrust(s, slot) && slot.member.spec.version === version;
+    slot.serving && !awaitsRestart(s, slot) && slot.member.spec.version === version;
   const runningVersion = ({ pod, serving, member }: Slot): string | undefined =>
     serving && pod?.etcd.known === true ? pod.etcd.value.version : member.status.version;
   const isUpgrade = occupied.some((slot) => runningVersion(slot) !== undefined && runningVersion(slot) !== version);

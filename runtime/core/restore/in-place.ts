@@ -12,6 +12,7 @@ import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import { hasTrait } from '../../../api/reason-traits.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { maxOf } from '../cluster/bigints.ts';
 import { wait } from '../cluster/hold.ts';
 import type { HoldReason } from '../cluster/hold-reasons.ts';
 import type { ObservedPod, RestoreSource } from '../cluster/observed.ts';
@@ -72,13 +73,9 @@ const targetSlot = (s: ClusterState, { target }: Restoring): Slot | undefined =>
   };
 };
 
-/** The maximum of the revisions. Math.max does not accept bigints. */
-export const maxRevision = (revisions: readonly bigint[]): bigint =>
-  revisions.toSorted((a, b) => (a < b ? 1 : -1))[0] ?? 0n;
-
 /** The highest known revision of the current data. */
 const highestKnownRevision = (s: ClusterState): bigint =>
-  maxRevision(
+  maxOf(
     s.slots.flatMap(({ member }) => [
       ...member.volumes.flatMap(({ revisionFloor, clusterID }) =>
         revisionFloor !== undefined && clusterID === s.clusterID ? [revisionFloor] : [],
@@ -92,7 +89,7 @@ const highestKnownRevision = (s: ClusterState): bigint =>
 /** The archive is ahead of the members if their volumes were rolled back, and clients have seen those revisions too. */
 const chooseBump = (s: ClusterState, source: RestoreSource | undefined): bigint =>
   revisionBump(
-    maxRevision([highestKnownRevision(s), ...archivedRevisions(s.observed.archive, s.clusterID)]),
+    maxOf([highestKnownRevision(s), ...archivedRevisions(s.observed.archive, s.clusterID)]),
     (source?.is === 'known' ? source.earlierBumps : undefined) ?? 0n,
   );
 

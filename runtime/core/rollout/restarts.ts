@@ -12,6 +12,7 @@ import { hasObsoleteGatewayCertificate } from '../pods/json-gateway.ts';
 import { desiredTrust } from '../pods/member-config.ts';
 import { needsRolloutToServe } from '../pods/outdated.ts';
 import { oldMemberStatuses } from '../takeover/state/old-members.ts';
+import { hasOutdatedAccess } from './enforcement.ts';
 import { needsPodWithPrevious } from './state/metadata-change.ts';
 import { isOutdated } from './state/revision.ts';
 import { failureOf, type Rollout, soaksUntil } from './state/rollout.ts';
@@ -33,6 +34,10 @@ export const hasOutdatedTrust = (s: ClusterState, slot: Slot): boolean => {
   const differs = (has: string | undefined, needs: string | undefined): boolean => needs !== undefined && has !== needs;
   return differs(pod.trust?.client, wanted?.client) || differs(pod.trust?.peer, wanted?.peer);
 };
+
+/** Whether a rollout has yet to restart the member, for whatever cause. */
+export const awaitsRestart = (s: ClusterState, slot: Slot): boolean =>
+  isOutdated(slot) || hasOutdatedTrust(s, slot) || hasOutdatedAccess(s, slot);
 
 /**
  * The version that members run, or `lowest-highest` if they differ, as in the status. This includes the old members of
@@ -122,16 +127,18 @@ export const deleteStoppedOutdatedPods = (s: ClusterState): Step | undefined => 
 
 /**
  * The next member to restart in a rollout: first those that need the change in order to serve, then the followers from
- * the highest ordinal down, and the leader last.
+ * the highest ordinal down, and the leader last. One round of restarts for revoked permissions ends before the next
+ * begins, or the leader might never get its turn.
  *
  * Crossplane updates the EtcdMembers one by one, and no member restarts until all have the same template. Otherwise the
  * order would depend on which was updated first, and `kubectl etcd plan` could not predict it.
  */
 export const nextToRoll = (s: ClusterState): Slot | undefined => {
-  const outdated = s.occupied.filter((slot) => isOutdated(slot) || hasOutdatedTrust(s, slot));
+  const outdated = s.occupied.filter((slot) => awaitsRestart(s, slot));
   const [next] = outdated.toSorted(
     (a, b) =>
       Number(needsRolloutToServe(b)) - Number(needsRolloutToServe(a)) ||
+      (a.pod?.restartAt ?? 0) - (b.pod?.restartAt ?? 0) ||
       Number(isLeader(s, a)) - Number(isLeader(s, b)) ||
       b.member.ordinal - a.member.ordinal,
   );
@@ -163,7 +170,7 @@ export const isRolloutOver = (s: ClusterState): boolean =>
   (s.quorum?.status.operation === undefined &&
     failureOf(s.rollout) === undefined &&
     soaksUntil(s.rollout) === undefined &&
-    s.occupied.every((slot) => slot.serving && !isOutdated(slot) && !hasOutdatedTrust(s, slot)));
+    s.occupied.every((slot) => slot.serving && !awaitsRestart(s, slot)));
 
 /** Whether two EtcdMembers have the same template. Their names differ, but the name is not part of the Pod's spec. */
 const hasSameTemplate = (a: Slot, b: Slot): boolean =>

@@ -18,6 +18,7 @@ import { needsRolloutToServe } from '../pods/outdated.ts';
 import { refusedToStart } from '../quorum-loss/quorum.ts';
 import { volumeShortfall } from '../updates/volume-replacement.ts';
 import { beforeUpdate } from './canary.ts';
+import { hasOutdatedAccess } from './enforcement.ts';
 import {
   deleteStoppedOutdatedPods,
   hasOutdatedTrust,
@@ -81,6 +82,13 @@ const holdForVersion = (s: Listed, { member, pod }: Slot): Step | undefined => {
     : undefined;
 };
 
+const purposeOf = (s: Listed, slot: Slot, pod: ObservedPod): string => {
+  if (hasOutdatedTrust(s, slot) && !hasObsoleteGatewayCertificate(s, pod)) return 'to update its trusted CAs';
+  return !isOutdated(slot) && hasOutdatedAccess(s, slot)
+    ? "to enforce its users' permissions"
+    : 'with its new settings';
+};
+
 /**
  * Transfers leadership before the leader restarts. A terminating etcd first waits about ten seconds for its open client
  * streams and remains the leader meanwhile, after which watches that require a leader are cancelled.
@@ -92,15 +100,17 @@ const restart = (s: Listed, slot: Slot, pod: ObservedPod): Step => {
     const why = `${name} is about to restart, so leadership moves to ${next.member.name}`;
     return { do: 'MoveLeader', from: slot.memberID, to: next.memberID, why, restarts: named(pod) };
   }
-  const why =
-    hasOutdatedTrust(s, slot) && !hasObsoleteGatewayCertificate(s, pod)
-      ? `${name} restarts to update its trusted CAs`
-      : `${name} restarts with its new settings`;
-  return { do: 'DeletePods', reason: 'RollingOut', why, pods: [named(pod)] };
+  return {
+    do: 'DeletePods',
+    reason: 'RollingOut',
+    why: `${name} restarts ${purposeOf(s, slot, pod)}`,
+    pods: [named(pod)],
+  };
 };
 
 const replaceInMemory = (s: Listed, slot: Slot): Step => {
-  const why = 'its settings changed and its data would not survive a restart';
+  const cause = isOutdated(slot) || !hasOutdatedAccess(s, slot) ? 'its settings changed' : 'permissions were revoked';
+  const why = `${cause} and its data would not survive a restart`;
   // Losing the stand-in of a single member costs the quorum, and an in-memory survivor cannot be recovered from.
   const move = s.occupied.length === 1 ? undefined : moveMember(s, { slot, purpose: 'Rollout', why });
   const message = `${slot.member.name} keeps its data in memory, so a restart would lose data or quorum: raise replicas to 3 first`;

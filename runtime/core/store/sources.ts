@@ -24,6 +24,10 @@ export const findOwnArchive = (schedules: readonly EtcdSnapshotSchedule[]): OwnA
   return status?.archive?.uri === locationName(location) ? { location, status: status.archive } : { location };
 };
 
+/** Whether an archiver was following this cluster when the status was written. */
+export const isArchiving = (status: ArchiveStatus | undefined, clusterID: string | undefined): boolean =>
+  status?.lagSeconds !== undefined && status.clusterID === clusterID;
+
 /** The revisions that the archive shows this cluster to have reached, even if a gap keeps them from being restored. */
 export const archivedRevisions = (own: OwnArchive | undefined, clusterID: string | undefined): readonly bigint[] =>
   own?.status === undefined || own.status.clusterID !== clusterID

@@ -9,8 +9,7 @@ import { findStandIn, mayRemoveFirst, type Surge, withNoRoom, withoutStandIn } f
 import { canUseStandIn, isDown, isRedundant, roomFingerprint, SLOT_TIMEOUT_MS } from '../members/stand-in.ts';
 import { isStuckInSetup } from '../pods/container-problems.ts';
 import { freeSlot, hasQuorumWithout, isVolumeHeldByPod } from '../pods/member-predicates.ts';
-import { hasOutdatedTrust } from '../rollout/restarts.ts';
-import { isOutdated } from '../rollout/state/revision.ts';
+import { awaitsRestart } from '../rollout/restarts.ts';
 import { nextVolumeMove, recordedRebalance } from './moves.ts';
 
 /** How long a stand-in may wait for a node and volume if the member can also be replaced without it. */
@@ -24,7 +23,7 @@ const IS_PENDING: Readonly<Record<Surge['purpose'], (s: Listed) => boolean>> = {
   Deletion: (s) => withoutStandIn(s).occupied.some((slot) => slot.member.deleting || isVolumeHeldByPod(slot)),
   Rollout: (s) =>
     withoutStandIn(s).occupied.some(
-      (slot) => (slot.hasMemoryStorage || slot.wantsMemoryStorage) && (isOutdated(slot) || hasOutdatedTrust(s, slot)),
+      (slot) => (slot.hasMemoryStorage || slot.wantsMemoryStorage) && awaitsRestart(s, slot),
     ),
   Volume: (s) => nextVolumeMove(s) !== undefined,
   Rebalance: (s) => recordedRebalance(s) !== undefined,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { parseObserved, START } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/scenarios/notation.ts';
 import type { Observed, ObservedQuorum } from '../cluster/observed.ts';
 import { classify, isListed } from '../cluster/state.ts';
 import { growStorage } from './growth.ts';
@@ -68,13 +68,7 @@ it('uses a volume that is large enough already, and protects a quota that exceed
 
 it('defragments free space instead', () => assert.equal(decide({ space: '220/100/283' }), 'Defragment'));
 
-it('does not grow for history that nothing compacts', () => {
-  const history = (compactRevision: bigint) => ({
-    last: { clusterID: 'c1', at: START, inUse: 0n, revision: 9n, compactRevision, keys: 1n },
-    since: START,
-    bytes: BigInt(100 * MIB),
-    wasReset: false,
-  });
-  assert.equal(decide({ space: '200/200/283', history: history(0n) }), undefined);
-  assert.deepEqual(decide({ space: '200/200/283', history: history(5n) }), { size: '2Gi' });
+it('grows only once old revisions have been compacted', () => {
+  assert.equal(decide({ space: '200/200/283', history: { compacted: 0n, recentFrom: 8n } }), undefined);
+  assert.deepEqual(decide({ space: '200/200/283', history: { compacted: 8n, recentFrom: 8n } }), { size: '2Gi' });
 });

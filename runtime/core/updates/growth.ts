@@ -16,7 +16,6 @@ import { formatBytes } from '../../../api/util/bytes.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
 import { volumeBytes } from '../cluster/alarms.ts';
-import { uncompactedBytes } from '../cluster/compaction.ts';
 import { CHANGES, NOTHING, wait } from '../cluster/hold.ts';
 import { isBusy } from '../cluster/maintenance.ts';
 import type { ObservedMember } from '../cluster/observed.ts';
@@ -24,14 +23,13 @@ import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { Bootstrapped, Listed, Recorded, Unbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { allPods, allVolumes } from '../pods/member-predicates.ts';
+import { awaitsCompaction, GROW_AT } from '../repair/compaction.ts';
 import { defragmentForSpace, measureVoters } from '../repair/space.ts';
 import { initialRestoreTraits } from '../restore/rules.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
 import { formatGrowth } from './growth-note.ts';
 
 const GIB = 2 ** 30;
-/** The rest of the limit has to last through an expansion and a rollout. */
-const GROW_AT = 0.6;
 /** Just before `SpaceLow`, which goes by the size of the file. */
 const DEFRAGMENT_AT = 0.75;
 /** A smaller gain is not worth a rollout. */
@@ -84,16 +82,14 @@ export const growStorage: Rule<Listed> = {
     if (isUnderWay || s.quorum.status.operation !== undefined) return undefined;
     const limit = Math.min(quotaOf(member.spec), databaseLimitOfVolume(bytesOf(sizeOf(member))));
     const inUse = Number(first.space.inUse);
-    const live = inUse - Number(uncompactedBytes(s));
-    if (live >= limit * GROW_AT) {
-      const why = `the data takes ${formatBytes(BigInt(live))} of ${formatBytes(BigInt(limit))}`;
-      const wanted = nextQuota(limit, live);
+    if (inUse >= limit * GROW_AT) {
+      if (awaitsCompaction(s)) return undefined;
+      const why = `the data takes ${formatBytes(first.space.inUse)} of ${formatBytes(BigInt(limit))}`;
+      const wanted = nextQuota(limit, inUse);
       return growSize(s, member, volumeForQuota(wanted), why) ?? raiseQuota(s, member, wanted, why);
     }
     const bloated = voters.find(({ space }) => Number(space.size) >= limit * DEFRAGMENT_AT);
-    return bloated === undefined || inUse >= limit * GROW_AT || isBusy(s.observed)
-      ? undefined
-      : defragmentForSpace(s, bloated, 'SpaceLow');
+    return bloated === undefined || isBusy(s.observed) ? undefined : defragmentForSpace(s, bloated, 'SpaceLow');
   },
 };
 

@@ -4,8 +4,7 @@
  */
 import { isBeingDefragmented, mayLeaveService } from '../cluster/maintenance.ts';
 import { type ClusterState, isSuspended, type Slot } from '../cluster/state.ts';
-import { hasOutdatedTrust } from '../rollout/restarts.ts';
-import { isOutdated } from '../rollout/state/revision.ts';
+import { awaitsRestart } from '../rollout/restarts.ts';
 
 /** The time for the EndpointSlice controller and kube-proxy, which by default syncs at most once a second. */
 export const PROPAGATION_MS = 1_500;
@@ -23,10 +22,7 @@ export const propagationMs = (s: ClusterState): number =>
 /** Whether the member has to stop, and the others can take its clients until then. */
 export const leavesBeforeStopping = (s: ClusterState, slot: Slot): boolean => {
   const hasToStop =
-    s.quorum?.status.operation?.target === slot.member.name ||
-    isOutdated(slot) ||
-    hasOutdatedTrust(s, slot) ||
-    isBeingDefragmented(s, slot);
+    s.quorum?.status.operation?.target === slot.member.name || awaitsRestart(s, slot) || isBeingDefragmented(s, slot);
   return hasToStop && slot.serving && !isSuspended(s) && mayLeaveService(s, [slot], { forLong: false });
 };
 

@@ -3,7 +3,15 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { etcdRoleName } from '../../../api/users.ts';
 import { type EtcdPermission, prefixRange } from '../../ports/etcd.ts';
-import { type Account, afterWrite, isRead, listAccounts, nextAccountStep, type WantedAccount } from './account.ts';
+import {
+  type Account,
+  afterWrite,
+  isRead,
+  listAccounts,
+  nextAccountStep,
+  revokesReads,
+  type WantedAccount,
+} from './account.ts';
 
 const owner = { namespace: 'shop', name: 'app' };
 const ROLE = etcdRoleName(owner);
@@ -126,4 +134,25 @@ test("a role counts as the operator's only if an EtcdUser could have its name", 
     root: { hasUser: true, hasRole: false },
     'shop/app': { hasUser: true, hasRole: true },
   });
+});
+
+test('a change of permissions ends watches only if it takes readable keys away', () => {
+  type Grant = readonly [prefix: string, access: 'Read' | 'ReadWrite'];
+  const revokes = (present: readonly EtcdPermission[], ...grants: readonly Grant[]): boolean => {
+    const wanted = { permissions: grants.map(([prefix, access]) => ({ prefix, access })), credentials: undefined };
+    let account: Account = { hasUser: true, hasRole: true, roles: [ROLE], permissions: present };
+    for (let step = nextAccountStep(owner, account, wanted); step && !isRead(step); ) {
+      if (revokesReads(step, wanted)) return true;
+      account = afterWrite(owner, account, step);
+      step = nextAccountStep(owner, account, wanted);
+    }
+    return false;
+  };
+  const granted = (access: Grant[1]): EtcdPermission[] => [{ ...prefixRange('/a/b/'), access }];
+  assert.ok(revokes(granted('Read')));
+  assert.ok(revokes(granted('ReadWrite'), ['/a/b/c/', 'ReadWrite']));
+  assert.ok(revokes([{ key: Buffer.from('/a/b/'), rangeEnd: Buffer.from('/z'), access: 'Read' }], ['/a/', 'Read']));
+  assert.ok(!revokes(granted('ReadWrite'), ['/a/b/', 'Read']));
+  assert.ok(!revokes(granted('ReadWrite'), ['/a/', 'Read']));
+  assert.ok(!revokes(granted('Read'), ['/a/b/', 'Read'], ['/c/', 'ReadWrite']));
 });

@@ -113,6 +113,19 @@ export const nextAccountStep = (
   );
 };
 
+const startsWith = (key: Uint8Array, start: Uint8Array): boolean => sameBytes(key.subarray(0, start.length), start);
+
+/** A range that is not a prefix was granted directly in etcd, and counts as not covered. */
+const staysReadable = ({ key, rangeEnd }: EtcdKeyRange, wanted: readonly Permission[]): boolean =>
+  sameBytes(rangeEnd, prefixRange(new TextDecoder().decode(key)).rangeEnd) &&
+  wanted.some(({ prefix }) => startsWith(key, new TextEncoder().encode(prefix)));
+
+/** Whether the write takes away keys that the user may be watching. */
+export const revokesReads = (write: AccountWrite, wanted: WantedAccount | undefined): boolean =>
+  write.do === 'RevokePermission'
+    ? !staysReadable(write.permission, wanted?.permissions ?? [])
+    : write.do === 'DeleteUser' || write.do === 'RevokeRole';
+
 /** The account after etcd has confirmed a write. A password counts as set only after a login. */
 export const afterWrite = (owner: NamespacedName, account: Account, write: AccountWrite): Account => {
   const { roles = [], permissions = [] } = account;

@@ -6,7 +6,7 @@ import type { EtcdMemberClient } from '../../../runtime/ports/etcd.ts';
 import { waitUntilArchived } from '../../e2e/archive.ts';
 import type { Bucket } from '../../e2e/bucket.ts';
 import { SLOW } from '../../e2e/disaster.ts';
-import { edit, getCluster, podOf, ready } from '../../e2e/etcd-cluster.ts';
+import { edit, getCluster, podOf } from '../../e2e/etcd-cluster.ts';
 import { eventually } from '../../e2e/eventually.ts';
 import { allKinds } from '../../e2e/namespace.ts';
 import { endpointAt, withClient } from '../takeover/application.ts';
@@ -142,11 +142,9 @@ export const INCIDENTS: readonly Incident[] = [
     },
   },
   {
-    name: 'the database is kept small',
+    name: 'the database is defragmented',
     impact: ['none', 'requests fail'],
-    handle: async ({ ns, follow }) => {
-      await follow('database-full', 'Diagnosis', {}, 'autoCompactionRetention');
-      await ready(ns, 'demo', SLOW);
+    handle: async ({ follow }) => {
       await follow('database-full', 'Defragment');
     },
   },

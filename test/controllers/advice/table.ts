@@ -279,7 +279,6 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
   ],
   deleteKeys: RUNBOOKS,
   compact: RUNBOOKS,
-  enableCompaction: REMEDIES,
 
   bringNodeBack: [{ when: 'its node is lost', on: SINGLE, cause: loseNode, reason: 'NodeLost', byHand: restoreNodes }],
   deleteNode: [

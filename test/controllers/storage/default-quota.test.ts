@@ -86,21 +86,26 @@ describe('a derived quota', () => {
     );
   }
 
-  test(
-    'is lifted before members start on retained volumes',
-    withHarness(async (harness) => {
-      harness.remove(resources.etcdclusters, CLUSTER);
-      await harness.until(
-        ({ etcdCluster, members, pods }) => !etcdCluster && members.length + pods.length === 0,
-        'the cluster is deleted',
-      );
-      const quotas = watchQuotas(harness);
-      harness.apply({});
-      await delayCrossplane(harness, () => harness.quorum?.status?.returning !== undefined);
-      await harness.settled();
-      assert.deepEqual(quotas, ['none', 'none', 'none']);
-    }),
-  );
+  for (const [outcome, size, expected] of [
+    ['is kept through an undelete', '1Gi', DERIVED],
+    ['is lifted before members start on retained volumes that may exceed it', '512Mi', 'none'],
+  ]) {
+    test(
+      outcome,
+      withHarness(async (harness) => {
+        harness.remove(resources.etcdclusters, CLUSTER);
+        await harness.until(
+          ({ etcdCluster, members, pods }) => !etcdCluster && members.length + pods.length === 0,
+          'the cluster is deleted',
+        );
+        const quotas = watchQuotas(harness);
+        harness.apply({ storage: { size } });
+        await delayCrossplane(harness, () => harness.quorum?.status?.returning !== undefined);
+        await harness.settled();
+        assert.deepEqual(quotas, [expected, expected, expected]);
+      }),
+    );
+  }
 
   test(
     'is kept, without restarts, when the restore of a larger snapshot is abandoned after verification',

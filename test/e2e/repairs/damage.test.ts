@@ -153,13 +153,13 @@ describe('damaged data and exhausted resources', { skip, concurrency: true }, ()
       const write = (key: string, value: string): Promise<unknown> =>
         callLeader('/v3/kv/put', { key: base64(key), value: base64(value) });
 
-      // Fill the database with revisions of one key, so that defragmentation frees nothing without a compaction.
+      // Fill the database with live keys, which no compaction can free.
       await write('marker', MARKER);
       let versions = 0;
       const fill = async (): Promise<void> => {
         for (;;) {
           versions += 1;
-          const refused = await write('big', String(versions).padEnd(MIB, '.')).then(
+          const refused = await write(`big/${versions}`, String(versions).padEnd(MIB, '.')).then(
             () => undefined,
             (error: unknown) => (error instanceof Error ? error.message : String(error)),
           );
@@ -182,13 +182,17 @@ describe('damaged data and exhausted resources', { skip, concurrency: true }, ()
       const full = await condition(() => getCluster(ns, 'demo'), 'Ready', { status: 'False' });
       t.diagnostic(`EtcdCluster: Ready=False ${full.reason}; Stalled ${stalled.reason}: ${stalled.message}`);
 
-      // Compact the history as described in docs/runbooks/database-full.md.
-      const fields = await etcdctl(ns, 'demo', 'get', '/', '-w', 'fields');
-      const revision = /^"Revision" : (\d+)$/m.exec(fields)?.[1] ?? assert.fail(`no revision in ${fields}`);
-      await etcdctl(ns, 'demo', 'compact', '--physical', revision);
+      await etcdctl(ns, 'demo', 'del', 'big/', '--prefix');
       const began = performance.now();
       await eventually('clients can write again', () => write('after', 'the alarm'), { deadlineMs: 120_000 });
-      t.diagnostic(`writes are allowed ${Math.round(performance.now() - began)} ms after the compaction`);
+      t.diagnostic(`writes are allowed ${Math.round(performance.now() - began)} ms after the deletion`);
+      await ready(ns, 'demo');
+
+      // Old revisions alone interrupt writes at most for a moment.
+      for (let written = 0; written < 2 * QUOTA; written += MIB)
+        await eventually('an overwrite succeeds', () => write('big', '.'.repeat(MIB)), { deadlineMs: 60_000 });
+      await eventually('clients can write', () => write('after', 'the overwrites'), { deadlineMs: 60_000 });
+      await etcdctl(ns, 'demo', 'del', 'big');
       await ready(ns, 'demo');
 
       // Raise a false CORRUPT alarm for a member whose data matches the others.

@@ -8,7 +8,7 @@ import { createMemberClient } from '../../../runtime/adapters/etcd/member-client
 import type { EtcdMemberClient } from '../../../runtime/ports/etcd.ts';
 import { secretBytes } from '../../../runtime/ports/secrets.ts';
 import { ensureBucket } from '../bucket.ts';
-import { condition, etcdCluster, getQuorum } from '../etcd-cluster.ts';
+import { condition, etcdCluster, getQuorum, podsOf, ready } from '../etcd-cluster.ts';
 import { eventually, notYet } from '../eventually.ts';
 import { allKinds, connected, expectRejection, inNamespace, type TestNamespace } from '../namespace.ts';
 import { authSpec, certificatesOf, mutualTlsSpec, readValue, rootSecret, securedCluster } from '../secured-cluster.ts';
@@ -40,8 +40,8 @@ const withSecret = async <T>(
   const [service = '', namespace = ''] = hostname.split('.');
   const labelSelector = `kubernetes.io/service-name=${service}`;
   const { items } = await ns.kube.list(allKinds.endpointslices, { namespace, labelSelector });
-  const ready = items.flatMap(({ endpoints }) => endpoints ?? []).find(({ conditions }) => conditions?.ready);
-  const address = ready?.addresses[0] ?? notYet(`${hostname} has no ready endpoint`);
+  const serving = items.flatMap(({ endpoints }) => endpoints ?? []).find(({ conditions }) => conditions?.ready);
+  const address = serving?.addresses[0] ?? notYet(`${hostname} has no ready endpoint`);
   const client = createMemberClient({
     url: `https://${address}:${port}`,
     tls: { ca: Buffer.from(value('ca.crt')), serverName: hostname },
@@ -107,6 +107,7 @@ const shareCluster = async (owner: TestNamespace, shop: TestNamespace): Promise<
   // After the snapshot, one user is created, one is deleted, and one gets a new password.
   await takeSnapshot(owner, 'before', { s3: bucket.location });
   await tenant.apply(user('later', own));
+  const watchable = (await podsOf(owner, 'demo')).map(({ metadata }) => metadata.uid);
   await tenant.kubectl(['delete', 'etcduser', 'root']);
   await shop.kubectl(['delete', 'secret', 'app-etcd']);
   const expected = [`${owner.namespace}/neighbour`, `${shop.namespace}/app`, `${shop.namespace}/later`, 'root'].sort();
@@ -120,6 +121,12 @@ const shareCluster = async (owner: TestNamespace, shop: TestNamespace): Promise<
       },
       SLOW_WAIT,
     );
+  await eventually(
+    'no Pod is left in which the deleted user could have a watch open',
+    async () => assert.ok((await podsOf(owner, 'demo')).every(({ metadata }) => !watchable.includes(metadata.uid))),
+    SLOW_WAIT,
+  );
+  await ready(owner, 'demo', SLOW_WAIT);
   await etcdMatches('before the restore');
   const { clusterID = '' } = (await getQuorum(owner, 'demo')).status ?? {};
   await owner.apply(restoreOf('back', clusterID, { snapshotRef: { name: 'before' } }));

@@ -4,7 +4,7 @@ import { join, relative } from 'node:path';
 import { run } from '../../../../scripts/lib/command.ts';
 import { diskInNode, isNodeName, nodeDisk } from '../../../cluster/layout.ts';
 import { inNode, requireInit } from '../../../cluster/node.ts';
-import { etcdCluster, podOf } from '../../../e2e/etcd-cluster.ts';
+import { conditionOf, getCluster, podOf } from '../../../e2e/etcd-cluster.ts';
 import { eventually } from '../../../e2e/eventually.ts';
 import { databaseSizes, MIB } from '../../../e2e/free-space.ts';
 import { callGateway } from '../../../e2e/identity.ts';
@@ -15,7 +15,7 @@ import { addressOf, createCluster, createClusterAndPickFollower, type Faults } f
 const QUOTA_MIB = 80;
 const small = { options: { quotaBackendBytes: QUOTA_MIB * MIB } };
 
-const write = async (ns: TestNamespace, mebibytes: number, keyOf = (n: number) => `big/${n}`): Promise<void> => {
+const write = async (ns: TestNamespace, mebibytes: number, keyOf: (n: number) => string): Promise<void> => {
   const pod = await addressOf(ns, 'demo-0');
   const value = Buffer.alloc(MIB).toString('base64');
   for (let n = 0; n < mebibytes; n += 1)
@@ -40,18 +40,6 @@ export const spaceFaults: Faults = {
       await onNode('umount', '--lazy', directory);
     }
   },
-  'History is not compacted': async ({ ns, expectExplanation: explains }) => {
-    await createCluster(ns, small);
-    await write(ns, QUOTA_MIB * 0.2, () => 'same');
-    // Only growth after the controller's first sample counts. A change to the members makes it take one now.
-    await ns.apply(etcdCluster('demo', { ...small, podMetadata: { labels: { sampled: 'true' } } }));
-    await eventually('the label', async () =>
-      assert.equal((await podOf(ns, 'demo-0')).metadata?.labels?.sampled, 'true'),
-    );
-    // The warning starts at half the quota. At 80%, which the file can reach well before the data, SpaceLow replaces it.
-    await write(ns, QUOTA_MIB * 0.3, () => 'same');
-    await explains(/HistoryGrowing.*options\.autoCompactionRetention/s);
-  },
   'The database is near its quota': async ({ ns, expectExplanation: explains }) => {
     await createCluster(ns, small);
     // The quota applies to the file, whose share of free pages depends on how etcd happens to batch the writes.
@@ -61,7 +49,16 @@ export const spaceFaults: Faults = {
   },
   'The database is at its quota': async ({ ns, expectExplanation: explains }) => {
     await createCluster(ns, small);
-    await assert.rejects(write(ns, QUOTA_MIB * 2), /database space exceeded/);
+    // The operator defragments a file with enough free pages and re-enables writes, until that no longer helps.
+    let keys = 0;
+    const isStalled = async (): Promise<void> => {
+      await assert.rejects(
+        write(ns, QUOTA_MIB * 2, () => `big/${keys++}`),
+        /database space exceeded/,
+      );
+      assert.equal(conditionOf(await getCluster(ns, 'demo'), 'Stalled')?.reason, 'SpaceExhausted');
+    };
+    await eventually('the keys fill the quota', isStalled, { deadlineMs: 180_000, everyMs: 1_000 });
     await explains(/SpaceExhausted.*kubectl etcd space demo.*compact --physical/s);
   },
 };

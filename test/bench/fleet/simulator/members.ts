@@ -35,7 +35,6 @@ const formatMetrics = (metrics: EtcdMetrics): string =>
     etcd_debugging_mvcc_compact_revision: metrics.compactRevision,
     etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count: metrics.compactRevision !== 0n,
     etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count: metrics.compactRevision !== 0n,
-    etcd_debugging_mvcc_keys_total: metrics.keys,
     etcd_debugging_auth_revision: metrics.authRevision,
   })
     .map(([name, value]) => `${name} ${Number(value)}\n`)
