@@ -222,6 +222,8 @@ export const ANNOTATIONS = {
   revisionFloor: `${GROUP}/revision-floor`,
   /** On a volume: its UID when its member last served. Backup tools preserve it, but give the volume a new UID. */
   servedUID: `${GROUP}/served-uid`,
+  /** On a volume: `true` if its member last served with peer TLS, and otherwise `false`. */
+  peerTls: `${GROUP}/peer-tls`,
   /** On a volume: since when its cluster has been paused or deleted. Removed when its member serves again. */
   stoppedAt: `${GROUP}/stopped-at`,
   /** On every Event of the operator: the members and Pods that it is about, separated by commas. May be empty. */
@@ -297,6 +299,9 @@ export const managedCASecretName: typeof managedCAName = (cluster, role) => `${m
 
 /** Name of the Secret with the root password, if the spec names none. */
 export const generatedRootSecretName = (cluster: string): string => `${cluster}-generated-root`;
+
+/** The Secret with the peer certificate that the controller generates if the spec names none. */
+export const generatedPeerSecretName = (cluster: string): string => `${cluster}-generated-peer`;
 
 /** The Pod that searches a store for backups. Each store has its own, because a Pod has only one workload identity. */
 export const searchPodName = (cluster: string, isSecond: boolean): string =>

@@ -24,9 +24,9 @@ export const REASONS = {
   MembersSpread:
     'The cluster keeps its quorum if any one node is lost. The message says whether that holds for zones too.',
   QuorumOnOneNode:
-    'Losing the node in the message would cost the quorum. Move a member with kubectl etcd replace, or set spec.rebalance.',
+    'Losing the node in the message would cost the quorum. The operator moves a member once a better node has room, unless spec.rebalance is false. The message says why it has not.',
   QuorumInOneZone:
-    'Losing the zone in the message would cost the quorum. Move a member with kubectl etcd replace, or set spec.rebalance.',
+    'Losing the zone in the message would cost the quorum. The operator moves a member once a better node has room, unless spec.rebalance is false. The message says why it has not.',
   PlacementUnknown:
     'The node of a voter is not known, for example because its Pod is not scheduled, or the cluster has fewer than three members.',
 
@@ -105,7 +105,7 @@ export const REASONS = {
   StorageKept:
     'The spec requests a storage change that a running cluster cannot make, so it keeps its current storage. Follow the instructions in the message.',
   TlsRemovalRefused:
-    'The spec would disable TLS, or disable mutual TLS while changing the certificate source. Members keep their certificates. The message names the way back, such as tls.plaintextClients.',
+    'The spec would disable client TLS, or disable mutual TLS while changing the certificate source. Members keep their certificates. The message names the way back, such as tls.plaintextClients.',
   NamesRefused:
     'The spec requests names from a ClusterIssuer or an external issuer that may belong to other namespaces, so the certificate is issued without them. Remove them, or use a namespaced Issuer.',
 
@@ -183,7 +183,7 @@ export const REASONS = {
   PasswordsInPlaintext:
     'Clients log in without TLS, as spec.auth.allowPlaintext permits, so anyone who can read the traffic learns their passwords. spec.tls.client ends that, but locks out every client that still uses http, so prepare them first.',
   PeersUnprotected:
-    'Clients must authenticate, but members accept any process that can reach port 2380 as a peer. Turn on TLS for the peers only, which does not affect clients but cannot be undone.',
+    'Clients use TLS or passwords, but members still accept any process that can reach port 2380 as a peer. They switch to peer TLS in a rollout, once all of them are serving and a takeover has no old members left.',
   ServerCertificateIsRoot:
     "The server certificate has the common name root, so etcd's JSON gateway can give requests without a login full access. Reissue it without a common name.",
   IssuerShared:

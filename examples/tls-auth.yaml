@@ -1,6 +1,5 @@
 # Enables etcd's password authentication, which requires client TLS so that passwords are not sent in plaintext. Edit
-# the Secret to change the root password, and declare other users as in users.yaml. Without peer TLS, anything that
-# reaches port 2380 could write data and disable authentication.
+# the Secret to change the root password, and declare other users as in users.yaml.
 apiVersion: v1
 kind: Secret
 metadata:

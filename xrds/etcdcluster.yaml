@@ -52,9 +52,8 @@ spec:
             # revert of a change that has not taken effect, and otherwise name a way back: see docs/design/reverts.md.
             # If the status is out of date, the function keeps what the members use.
             #
-            # A takeover with peerAutoTLS adds spec.tls.peer only for the new members, so it can be removed again while
-            # there are none. status.pendingTLS is read with has(), because its size is unknown after orValue(), which
-            # exceeds the CEL cost budget.
+            # status.pendingTLS is read with has(), because its size is unknown after orValue(), which exceeds the CEL
+            # cost budget.
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) ||
                 !(oldSelf.spec.?tls.?client.hasValue() || oldSelf.spec.?tls.?managed.orValue(false)) ||
@@ -65,17 +64,6 @@ spec:
               message: >-
                 spec.tls.client cannot be removed by omission once members use it, and neither can spec.tls.managed, because
                 data would be sent in plaintext; to return clients to plaintext, set spec.tls.plaintextClients to true
-            - rule: >-
-                !has(self.status) || !has(self.status.clusterID) ||
-                !(oldSelf.spec.?tls.?peer.hasValue() || oldSelf.spec.?tls.?managed.orValue(false)) ||
-                self.spec.?tls.?peer.hasValue() || self.spec.?tls.?managed.orValue(false) ||
-                has(self.status.pendingTLS) && 'Peer' in self.status.pendingTLS ||
-                has(oldSelf.spec.takeover) && has(oldSelf.spec.takeover.peerAutoTLS) &&
-                (!has(self.status.voters) || self.status.voters == 0)
-              fieldPath: .spec.tls.peer
-              message: >-
-                spec.tls.peer cannot be removed once members use it, because a member without it could not reach the
-                others; keep spec.tls.peer or spec.tls.managed. With spec.tls.plaintextClients, neither affects clients
             - rule: >-
                 !has(self.status) || !has(self.status.clusterID) || !oldSelf.spec.?tls.?managed.orValue(false) ||
                 has(oldSelf.spec.tls.client) || oldSelf.spec.tls.?plaintextClients.orValue(false) ||
@@ -1320,8 +1308,8 @@ spec:
                 affinity:
                   type: object
                   description: >-
-                    Scheduling constraints of the member Pods. By default, members prefer nodes that run no other member
-                    of the cluster.
+                    Scheduling constraints of the member Pods. Unless podAntiAffinity is set, members also prefer nodes
+                    that run no other member of the cluster.
                   properties:
                     nodeAffinity:
                       type: object
@@ -2675,7 +2663,7 @@ spec:
                   description: >-
                     TLS for client and peer connections, configured separately. You can enable TLS and change its
                     Secrets and issuers on a running cluster. Once members use it (see status.pendingTLS), only
-                    plaintextClients disables client TLS, and peer TLS cannot be disabled.
+                    plaintextClients disables client TLS. Peers keep TLS for good.
                   x-kubernetes-validations:
                     - rule: '!has(self.client) || !has(self.plaintextClients) || !self.plaintextClients'
                       message: spec.tls.plaintextClients and spec.tls.client are mutually exclusive; remove one of them
@@ -2920,7 +2908,7 @@ spec:
                       type: object
                       description: >-
                         TLS between members. It is always mutual, so a process without a certificate from the same CA
-                        cannot join. If unset, members communicate in plaintext.
+                        cannot join. If unset, the operator generates a certificate once clients use TLS or passwords.
                       x-kubernetes-validations:
                         - rule: has(self.secretRef) != has(self.certManager)
                           message: >-
@@ -3456,7 +3444,7 @@ spec:
                   type: boolean
                   description: >-
                     Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The
-                    member gets a new volume, and the move needs room for one more member. Defaults to false.
+                    member gets a new volume, and the move needs room for one more member. Defaults to true.
                 slowMembers:
                   type: string
                   enum: [Avoid, Report, Ignore]

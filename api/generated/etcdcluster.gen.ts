@@ -1806,7 +1806,7 @@ export interface EtcdClusterTlsPeerCertManager {
   privateKey?: EtcdClusterTlsPeerCertManagerPrivateKey;
 }
 /**
- * TLS between members. It is always mutual, so a process without a certificate from the same CA cannot join. If unset, members communicate in plaintext.
+ * TLS between members. It is always mutual, so a process without a certificate from the same CA cannot join. If unset, the operator generates a certificate once clients use TLS or passwords.
  */
 export interface EtcdClusterTlsPeer {
   /**
@@ -1819,7 +1819,7 @@ export interface EtcdClusterTlsPeer {
   certManager?: EtcdClusterTlsPeerCertManager;
 }
 /**
- * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster. Once members use it (see status.pendingTLS), only plaintextClients disables client TLS, and peer TLS cannot be disabled.
+ * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster. Once members use it (see status.pendingTLS), only plaintextClients disables client TLS. Peers keep TLS for good.
  */
 export interface EtcdClusterTls {
   /**
@@ -1835,7 +1835,7 @@ export interface EtcdClusterTls {
    */
   client?: EtcdClusterTlsClient;
   /**
-   * TLS between members. It is always mutual, so a process without a certificate from the same CA cannot join. If unset, members communicate in plaintext.
+   * TLS between members. It is always mutual, so a process without a certificate from the same CA cannot join. If unset, the operator generates a certificate once clients use TLS or passwords.
    */
   peer?: EtcdClusterTlsPeer;
 }
@@ -2302,7 +2302,7 @@ export interface EtcdClusterSpec {
    */
   helperPods?: EtcdClusterHelperPods;
   /**
-   * Scheduling constraints of the member Pods. By default, members prefer nodes that run no other member of the cluster.
+   * Scheduling constraints of the member Pods. Unless podAntiAffinity is set, members also prefer nodes that run no other member of the cluster.
    */
   affinity?: Affinity;
   /**
@@ -2356,7 +2356,7 @@ export interface EtcdClusterSpec {
    */
   externalService?: EtcdClusterExternalService;
   /**
-   * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster. Once members use it (see status.pendingTLS), only plaintextClients disables client TLS, and peer TLS cannot be disabled.
+   * TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster. Once members use it (see status.pendingTLS), only plaintextClients disables client TLS. Peers keep TLS for good.
    */
   tls?: EtcdClusterTls;
   /**
@@ -2388,7 +2388,7 @@ export interface EtcdClusterSpec {
    */
   imageTagSuffix?: string;
   /**
-   * Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The member gets a new volume, and the move needs room for one more member. Defaults to false.
+   * Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The member gets a new volume, and the move needs room for one more member. Defaults to true.
    */
   rebalance?: boolean;
   /**

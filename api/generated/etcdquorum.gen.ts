@@ -55,9 +55,9 @@ export type EtcdQuorumTlsClientSource = 'Secret' | 'CertManager';
  */
 export type EtcdQuorumTlsClientUserCertificatesPrivateKeyAlgorithm = 'ECDSA' | 'RSA';
 /**
- * Secret if the user provides the Secret, or CertManager.
+ * Secret if the user provides the Secret, CertManager, or Generated if the operator creates it.
  */
-export type EtcdQuorumTlsPeerSource = 'Secret' | 'CertManager';
+export type EtcdQuorumTlsPeerSource = 'Secret' | 'CertManager' | 'Generated';
 /**
  * How to compare the label.
  */
@@ -1268,7 +1268,7 @@ export interface EtcdQuorumTlsClient {
  */
 export interface EtcdQuorumTlsPeer {
   /**
-   * Secret if the user provides the Secret, or CertManager.
+   * Secret if the user provides the Secret, CertManager, or Generated if the operator creates it.
    */
   source: EtcdQuorumTlsPeerSource;
   /**
@@ -2850,6 +2850,10 @@ export interface EtcdQuorumStatus {
    * The default quota, in bytes, of the deleted cluster from whose retained volumes this one has resumed.
    */
   retainedQuota?: number;
+  /**
+   * Whether the members on existing volumes expect TLS from each other. Only set while the spec says otherwise. They start as they expect, and then switch to peer TLS in a rollout.
+   */
+  volumesUsePeerTLS?: boolean;
   /**
    * EtcdMembers that Crossplane has to recreate, because their Pod or volume exists.
    */

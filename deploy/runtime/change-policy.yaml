@@ -30,8 +30,6 @@ spec:
         variables.specs.map(spec, spec.?tls.?client.hasValue() ?
         has(spec.tls.client.operatorClientSecretRef) || spec.tls.client.?certManager.?operatorClientIssuerRef.hasValue() :
         spec.?tls.?managed.orValue(false) && !spec.tls.?plaintextClients.orValue(false))
-    - name: peerTLS
-      expression: variables.specs.map(spec, spec.?tls.?peer.hasValue() || spec.?tls.?managed.orValue(false))
     - name: plaintext
       expression: variables.specs.map(spec, spec.?tls.?plaintextClients.orValue(false) == true)
     - name: auth
@@ -55,8 +53,6 @@ spec:
       message: clients must present a certificate, such as that of an EtcdUser
     - expression: '!variables.clientTLS[0] || !variables.plaintext[1]'
       message: clients must switch to http, and their data is no longer encrypted. EtcdUsers need TLS
-    - expression: variables.peerTLS != [false, true]
-      message: peer TLS cannot be removed once members use it. It does not affect clients
     - expression: variables.auth != [false, true]
       message: >-
         clients must log in. Removing spec.auth.enabled again leaves authentication on; the way back is to set it to false

@@ -64,8 +64,8 @@ spec:
         object.type == 'etcd-operator.cozystack.io/in-use' &&
         has(object.metadata.labels) && 'etcd-operator.cozystack.io/cluster' in object.metadata.labels &&
         object.metadata.name.startsWith(object.metadata.labels['etcd-operator.cozystack.io/cluster'] + '-') &&
-        (object.metadata.name.endsWith('-in-use') || object.metadata.name.endsWith('-generated-root'))
-      message: the controller may write only Secrets that are named <cluster>-<purpose>-in-use or <cluster>-generated-root, are of type etcd-operator.cozystack.io/in-use and have the label of their cluster, or that are of type etcd-operator.cozystack.io/user and have the label and owner reference of their EtcdUser
+        object.metadata.name.matches('-(in-use|generated-root|generated-peer)$')
+      message: the controller may write only Secrets that are named <cluster>-<purpose>-in-use, <cluster>-generated-root or <cluster>-generated-peer, are of type etcd-operator.cozystack.io/in-use and have the label of their cluster, or that are of type etcd-operator.cozystack.io/user and have the label and owner reference of their EtcdUser
     - expression: >-
         object == null || oldObject == null || variables.onlyOwners || variables.forUser ||
         (oldObject.type == 'etcd-operator.cozystack.io/in-use' &&

@@ -1,6 +1,5 @@
 /** Decides which changes to an EtcdCluster's spec are applied and which are rejected. */
 
-import type { EtcdClusterTls } from '../../api/generated/etcdcluster.gen.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { minorOf, needsDowngrade, validateVersionChange } from '../../api/upgrade-path.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
@@ -8,6 +7,7 @@ import { asRecord, type Cluster, getPolicyResult } from './cluster.ts';
 import { hasBootstrapped, hasFinishedBootstrap, isNonEmptyString, observedQuorum } from './cluster-state.ts';
 import { acceptExternalService } from './external-access.ts';
 import { withGrownStorage } from './grown-storage.ts';
+import { acceptPeerTls } from './peer-tls.ts';
 import { acceptPlaintextClients } from './plaintext-clients.ts';
 import { preserveStorage } from './preserve-storage.ts';
 import { findCertificate, preserveTls } from './preserve-tls.ts';
@@ -57,13 +57,11 @@ export const acceptSpec = (request: RunFunctionRequest, written: Cluster): Accep
  * so that a recreated member comes back unchanged.
  */
 const acceptChange = (request: RunFunctionRequest, cluster: Cluster): AcceptedSpec => {
-  // Members that are about to serve already require peer TLS, and a cluster that has lost its status may be
-  // bootstrapped.
+  // A cluster that has lost its status may be bootstrapped.
   const bootstrapped = hasBootstrapped(request, cluster);
   const kept = bootstrapped === 'no' ? undefined : preserveTls(request, cluster);
-  const postponesPeer = bootstrapped !== 'no' && mustPostponePeerTls(request, cluster);
-  const preserved = kept?.tls ?? cluster.spec.tls;
-  const { tls, refusal } = acceptPlaintextClients(request, cluster, postponesPeer ? withoutPeer(preserved) : preserved);
+  const withPeers = acceptPeerTls(request, cluster, kept?.tls ?? cluster.spec.tls);
+  const { tls, refusal } = acceptPlaintextClients(request, cluster, withPeers);
   const withTls = { ...cluster, spec: { ...cluster.spec, ...omitUndefined({ tls }) } };
   const version = hasFinishedBootstrap(observedQuorum(request), cluster)
     ? acceptVersion(request, withTls)
@@ -72,27 +70,6 @@ const acceptChange = (request: RunFunctionRequest, cluster: Cluster): AcceptedSp
   return version.refusal !== undefined || message === undefined || bootstrapped === 'unknown'
     ? version
     : { ...version, refusal: { reason: 'TlsRemovalRefused', message } };
-};
-
-const withoutPeer = ({ peer: _, ...tls }: EtcdClusterTls = {}): EtcdClusterTls => tls;
-
-/**
- * In these phases, members start from existing data and must reach each other at the peer URLs in etcd's member list.
- */
-const STARTING_PHASES = new Set(['Paused', 'Resuming', 'QuorumLost']);
-
-/**
- * Whether enabling peer TLS must be postponed. It changes the peer URLs, and updating etcd's member list requires
- * quorum. If all members started with TLS at once, they could never reach each other again.
- */
-const mustPostponePeerTls = (request: RunFunctionRequest, cluster: Cluster): boolean => {
-  const quorum = observedQuorum(request);
-  const isNew = cluster.spec.tls?.peer !== undefined && asRecord(asRecord(quorum?.spec).tls).peer === undefined;
-  return (
-    isNew &&
-    quorum !== undefined &&
-    (cluster.replicas === 0 || STARTING_PHASES.has(String(asRecord(quorum.status).phase)))
-  );
 };
 
 const acceptVersion = (request: RunFunctionRequest, cluster: Cluster): AcceptedSpec => {

@@ -1,6 +1,6 @@
 /**
- * Preserves TLS in a running cluster when the spec drops it, and mutual TLS when the spec omits it while changing the
- * certificate source. The API server rejects such edits, but it sees no edit when the policy that added TLS is removed.
+ * Preserves client TLS in a running cluster when the spec drops it, and mutual TLS when the spec omits it while changing
+ * the certificate source. The API server rejects such edits, but it sees no edit when the policy that added TLS is removed.
  * TLS that has not taken effect is not preserved, so that a mistake in it can be reverted.
  */
 
@@ -8,11 +8,9 @@ import type {
   EtcdClusterTls,
   EtcdClusterTlsClient,
   EtcdClusterTlsClientCertManager,
-  EtcdClusterTlsPeer,
 } from '../../api/generated/etcdcluster.gen.ts';
-import type { EtcdQuorumTlsClient, EtcdQuorumTlsPeer } from '../../api/generated/etcdquorum.gen.ts';
+import type { EtcdQuorumTlsClient } from '../../api/generated/etcdquorum.gen.ts';
 import { type CertificatePurpose, certificateName } from '../../api/names.ts';
-import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { asRecord, type Cluster, RenderError } from './cluster.ts';
 import { CERTIFICATES_KEY, isNonEmptyString, isTlsPending, observedQuorum } from './cluster-state.ts';
 import type { RunFunctionRequest } from './protocol.ts';
@@ -22,50 +20,36 @@ import { resolveTls } from './transport-security.ts';
 export type PreservedTls = { readonly tls: EtcdClusterTls; readonly refusal: string | undefined };
 
 /**
- * Undefined if the spec has all the TLS that the cluster uses. Otherwise throws {@link RenderError} if the EtcdQuorum
+ * Undefined if the spec has all the client TLS that the cluster uses. Otherwise throws {@link RenderError} if the EtcdQuorum
  * is lost or not yet adopted from an orphaned cluster, because only the EtcdQuorum names all the Secrets.
  */
 export const preserveTls = (request: RunFunctionRequest, cluster: Cluster): PreservedTls | undefined => {
   const quorum = observedQuorum(request);
   const existing = asRecord(asRecord(quorum?.spec).tls);
   const desired = cluster.spec.tls ?? {};
-  const missing = quorum === undefined ? missingTlsFields(request, cluster) : [];
-  if (missing.length > 0) {
+  const usesTls = activeMembers(request, cluster).some(({ spec }) => asRecord(asRecord(spec).tls).client !== undefined);
+  if (quorum === undefined && desired.client === undefined && usesTls) {
     throw new RenderError(
-      `this cluster's members use TLS, but the EtcdCluster has no ${missing.join(' and no ')}, and members without TLS could not reach the ` +
-        'others. Add the field back to the EtcdCluster or to the policy that provided it',
+      "this cluster's members use TLS, but the EtcdCluster has no spec.tls.client, so data would be sent in plaintext. " +
+        'Add the field back to the EtcdCluster or to the policy that provided it',
     );
   }
   // The settings and their pending parts both come from the EtcdQuorum. During a revert they are therefore consistent,
   // in whichever order the EtcdMembers and the EtcdCluster's status are updated.
   const usedClient = isTlsPending(request, 'Client') ? undefined : existing.client;
-  const usedPeer = isTlsPending(request, 'Peer') ? undefined : existing.peer;
   const dropsMutual =
     !isTlsPending(request, 'Mutual') && losesMutualTls(asRecord(usedClient), resolveTls(cluster)?.client);
   const client = desired.client === undefined || dropsMutual ? recordedClient(request, cluster, usedClient) : undefined;
-  const peer = desired.peer === undefined ? recordedPeer(request, cluster, usedPeer) : undefined;
-  if (client === undefined && peer === undefined) return undefined;
+  if (client === undefined) return undefined;
   // The preserved certificates may come from the cluster's own CAs.
-  const tls = {
-    ...desired,
-    ...omitUndefined({ client, peer }),
-    ...(existing.managedCAs === true && { managed: true }),
-  };
+  const tls = { ...desired, client, ...(existing.managedCAs === true && { managed: true }) };
   if (dropsMutual) return { tls, refusal: MUTUAL_TLS_DROPPED };
-  const refusals = [
-    ...(client === undefined || desired.plaintextClients === true ? [] : [CLIENT_TLS_DROPPED]),
-    ...(peer === undefined ? [] : [PEER_TLS_DROPPED]),
-  ];
-  return { tls, refusal: refusals.length === 0 ? undefined : refusals.join('. ') };
+  return { tls, refusal: desired.plaintextClients === true ? undefined : CLIENT_TLS_DROPPED };
 };
 
 const CLIENT_TLS_DROPPED =
   'spec.tls.client cannot be removed by omission once members use it, because data would be sent in plaintext. Add it ' +
   'back to the EtcdCluster or to the policy that provided it, or set spec.tls.plaintextClients to return clients to plaintext';
-
-const PEER_TLS_DROPPED =
-  'spec.tls.peer cannot be removed once members use it, because a member without it could not reach the others. Add it ' +
-  'back to the EtcdCluster or to the policy that provided it. It does not affect clients';
 
 const MUTUAL_TLS_DROPPED =
   'spec.tls.client would disable mutual TLS and admit clients without a certificate, so members keep their current ' +
@@ -75,17 +59,6 @@ const MUTUAL_TLS_DROPPED =
 /** Removing only the mutual TLS field is deliberate, but omitting it while changing the source is likely a mistake. */
 const losesMutualTls = (existing: Partial<EtcdQuorumTlsClient>, desired: EtcdQuorumTlsClient | undefined): boolean =>
   desired !== undefined && existing.mutual === true && !desired.mutual && existing.source !== desired.source;
-
-/** The TLS fields that an EtcdMember has but the spec lacks. */
-const missingTlsFields = (request: RunFunctionRequest, cluster: Cluster): string[] =>
-  (['client', 'peer'] as const).flatMap((field) =>
-    cluster.spec.tls?.[field] === undefined &&
-    activeMembers(request, cluster).some(({ spec }) =>
-      isNonEmptyString(asRecord(asRecord(asRecord(spec).tls)[field]).secretName),
-    )
-      ? [`spec.tls.${field}`]
-      : [],
-  );
 
 /** Reconstructs the `spec.tls.client` that would render the cluster's current TLS settings. */
 const recordedClient = (
@@ -123,19 +96,6 @@ const recordedClient = (
       ...(consumer === undefined ? {} : { consumer: { commonName: isNonEmptyString(commonName) ? commonName : '' } }),
     },
   };
-};
-
-const recordedPeer = (
-  request: RunFunctionRequest,
-  cluster: Cluster,
-  recorded: unknown,
-): EtcdClusterTlsPeer | undefined => {
-  const { source, secretName } = asRecord(recorded) as Partial<EtcdQuorumTlsPeer>;
-  if (!isNonEmptyString(secretName)) return undefined;
-  const peer = source === 'CertManager' ? findCertificate(request, cluster, 'peer') : undefined;
-  return peer === undefined
-    ? { secretRef: { name: secretName } }
-    : { certManager: { issuerRef: issuerOf(peer), ...certificateOptions(peer) } };
 };
 
 type ObservedCertificate = { readonly name: string; readonly spec: { readonly [key: string]: unknown } };

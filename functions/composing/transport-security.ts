@@ -7,7 +7,7 @@ import type {
   EtcdQuorumTlsClient,
   EtcdQuorumTlsPeer,
 } from '../../api/generated/etcdquorum.gen.ts';
-import { certificateSecretName, generatedRootSecretName } from '../../api/names.ts';
+import { certificateSecretName, generatedPeerSecretName, generatedRootSecretName } from '../../api/names.ts';
 import { withKeyDefaults } from '../../api/private-key.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Cluster } from './cluster.ts';
@@ -92,7 +92,9 @@ const peerTls = (cluster: Cluster): EtcdQuorumTlsPeer | undefined => {
   const { certManager, secretRef } = cluster.spec.tls?.peer ?? {};
   if (certManager !== undefined)
     return { source: 'CertManager', secretName: certificateSecretName(cluster.name, 'peer') };
-  return secretRef === undefined ? undefined : { source: 'Secret', secretName: secretRef.name };
+  if (secretRef === undefined) return undefined;
+  const isGenerated = secretRef.name === generatedPeerSecretName(cluster.name);
+  return { source: isGenerated ? 'Generated' : 'Secret', secretName: secretRef.name };
 };
 
 /** Nobody has kept the generated password that is in an old backup, so a restore replaces it by default. */

@@ -65,13 +65,13 @@ const findGaps = (cluster: Cluster): readonly Gap[] => {
           } as const,
         ]
       : []),
-    ...(spec.auth?.enabled === true && peer === undefined
+    ...((spec.auth?.enabled === true || client !== undefined) && peer === undefined && cluster.replicas > 0
       ? [
           {
             reason: 'PeersUnprotected',
             message:
-              'Clients must authenticate, but any process that can reach port 2380 of a member can act as a peer, write data and ' +
-              `disable authentication. ${takeover === undefined ? 'Add' : 'Once no old member is left, add'} spec.tls.peer, which does not affect clients but cannot be removed again`,
+              'Any process that can reach port 2380 of a member can act as a peer, and read and write data. Members switch to ' +
+              `peer TLS once ${takeover === undefined ? 'all of them are serving' : 'no old member is left'}`,
           } as const,
         ]
       : []),
@@ -111,7 +111,8 @@ const isVerified = (request: RunFunctionRequest, cluster: Cluster): boolean => {
     findCondition(request.observed?.composite?.resource, 'Exposed')?.status === 'False';
   return (
     isConditionTrue(quorum, 'SecurityEnforced') &&
-    equalJson(quorum?.spec.tls, resolveTls(cluster)) &&
+    quorum?.spec.tls?.peer !== undefined &&
+    equalJson(quorum.spec.tls, resolveTls(cluster)) &&
     isCurrent &&
     !isAuthPending
   );

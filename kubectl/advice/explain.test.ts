@@ -206,7 +206,7 @@ describe('explain', () => {
     harness.close();
   });
 
-  it('puts peer TLS off only while members of the previous etcd are left', async () => {
+  it('puts client TLS off only while members of the previous etcd are left', async () => {
     const harness = createHarness();
     harness.apply({ auth: { enabled: true, allowPlaintext: true } });
     await harness.settled();
@@ -214,10 +214,10 @@ describe('explain', () => {
       harness.change(resources.etcdquorums, 'demo', ({ status }) =>
         Object.assign(status ?? {}, { takingOver: { ...TAKEOVER, oldMembers } }),
       );
-      return (await explain(harness)).actions.find(({ id }) => id === 'protectPeers')?.purpose ?? '';
+      return (await explain(harness)).actions.find(({ id }) => id === 'encryptClients')?.purpose ?? '';
     };
     assert.match(await adviceWith([{ id: '1', name: 'old-0' }]), /^only once the old members have been replaced/);
-    assert.match(await adviceWith([]), /^secure the connections/);
+    assert.match(await adviceWith([]), /^to encrypt the passwords/);
     harness.close();
   });
 

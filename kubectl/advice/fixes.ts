@@ -50,7 +50,6 @@ export const FIXES = {
   freeName: always('The deleted objects cannot be restored.'),
 
   // TLS and passwords
-  protectPeers: both(always('Clients need no change, but peer TLS cannot be removed again.'), mayRestart),
   encryptClients: ({ cluster }) =>
     `This locks out every client that uses http, and until all members have restarted, other requests fail too. Clients then need a certificate if you use spec.tls.managed, and an address that the members' certificate has, such as ${clientServiceName(cluster)}. A revert is rejected; the way back is spec.tls.plaintextClients.`,
   restoreTls: harmless,

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { describeReason, remedyFor } from './advice.ts';
 import { REMEDIES } from './remedies.ts';
-import type { Situation } from './situation.ts';
 
 const kubectl = (rest: string): string => `kubectl ${rest}`;
 const subject = {
@@ -86,15 +85,6 @@ describe('the advice for a reason', () => {
     for (const reason of Object.keys(REMEDIES))
       for (const { id, command } of remedyFor(reason, { ...subject, hasArchive: true }, kubectl).actions)
         if (id === 'inspect') assert.match(command, READS);
-  });
-
-  it('secures the peers without touching the TLS of clients', () => {
-    const commandFor = (clientTls: Situation['clientTls']) =>
-      remedyFor('PeersUnprotected', { ...subject, clientTls }, kubectl).actions[0]?.command.replace(/.* -p /, '');
-    assert.equal(commandFor('nowhere'), `'{"spec":{"tls":{"managed":true,"plaintextClients":true}}}'`);
-    assert.equal(commandFor('spec'), `'{"spec":{"tls":{"managed":true}}}'`);
-    for (const source of ['policy', undefined] as const)
-      assert.equal(commandFor(source), 'kubectl edit etcdcluster demo');
   });
 
   it('mentions cert-manager only if the cluster may use it', () => {

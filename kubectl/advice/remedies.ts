@@ -77,7 +77,6 @@ import {
   describeCertificates,
   encryptClients,
   installCertManager,
-  protectPeers,
   showSecretRefs,
 } from './security-actions.ts';
 
@@ -292,10 +291,10 @@ const GROUPS = [
     suggest: editField('restoreTls', 'spec.tls as the members run it', 'make the edit that the message names, or set'),
     page: `${TLS}#changing-tls-settings`,
   },
-  { reasons: ['PeersUnprotected'], suggest: protectPeers, page: `${TLS}#tls-for-peers-only` },
+  { reasons: ['PeersUnprotected'], suggest: watch, page: `${TLS}#peer-tls` },
   {
     reasons: ['PasswordsInPlaintext'],
-    suggest: combine(protectPeers, encryptClients),
+    suggest: encryptClients,
     page: `${TLS}#passwords-without-tls`,
   },
   { reasons: ['ExternalServiceRefused', 'ExternalClientsNotAllowed'], suggest: correctNamedField, page: EXTERNAL },

@@ -1,6 +1,6 @@
 /** Suggested commands for TLS and authentication, where a wrong edit locks clients out. */
 
-import { type ActionBuilder, editField, editSpec, inspect, patchSpec } from './actions.ts';
+import { type ActionBuilder, editField, editSpec, inspect } from './actions.ts';
 
 export const showSecretRefs: ActionBuilder = ({ cluster }, kubectl) => [
   inspect('check which Secrets the EtcdCluster references', kubectl(`get etcdcluster ${cluster} -o yaml`)),
@@ -26,27 +26,11 @@ export const installCertManager: ActionBuilder = (situation, kubectl) => [
 const whenMigrated = ({ hasOldMembers }: Parameters<ActionBuilder>[0]): string =>
   hasOldMembers === true ? 'only once the old members have been replaced (spec.takeover.mode: Join), ' : '';
 
-/**
- * `managed` also stands for client TLS, unless the spec itself says otherwise. It would replace the client certificates
- * that a policy configures, so that case gets no patch.
- */
-export const protectPeers: ActionBuilder = (situation, kubectl) => {
-  const { clientTls, hasPeerTls } = situation;
-  if (hasPeerTls === true) return [];
-  if (clientTls === undefined || clientTls === 'policy')
-    return editField('protectPeers', 'spec.tls.peer', `${whenMigrated(situation)}add`)(situation, kubectl);
-  return patchSpec(
-    'protectPeers',
-    `${whenMigrated(situation)}secure the connections between the members. This needs cert-manager; without it, put a Secret in spec.tls.peer`,
-    { tls: { managed: true, ...(clientTls === 'nowhere' && { plaintextClients: true }) } },
-  )(situation, kubectl);
-};
-
 /** Deliberately not a patch, because pasting it before the clients are ready causes an outage. */
 export const encryptClients: ActionBuilder = (situation, kubectl) =>
   editSpec(
     'encryptClients',
-    `${whenMigrated(situation)}to encrypt the passwords, plan an outage of a few minutes, and follow the steps in the docs, which also switch the clients. The step that starts the outage is to remove auth.allowPlaintext and tls.plaintextClients, with tls.managed or tls.client set`,
+    `${whenMigrated(situation)}to encrypt the passwords, plan an outage of a few minutes, and follow the steps in the docs, which also switch the clients. The step that starts the outage is to replace auth.allowPlaintext, and tls.plaintextClients if it is set, with tls.managed or tls.client`,
   )(situation, kubectl);
 
 export const decideAboutAuth: ActionBuilder = (situation, kubectl) => [

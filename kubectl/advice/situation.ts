@@ -29,9 +29,6 @@ export type Situation = {
   /** The EtcdCluster's `status.takenNames`. */
   readonly takenNames?: readonly string[] | undefined;
 
-  /** Where client TLS is configured. */
-  readonly clientTls?: 'nowhere' | 'spec' | 'policy' | undefined;
-  readonly hasPeerTls?: boolean | undefined;
   readonly usesCertManager?: boolean | undefined;
 
   /** `spec.resources.limits.memory` of the EtcdCluster. */
@@ -119,15 +116,12 @@ const hasDataToRecover = ({ survivors = [], snapshots = [], archive }: Partial<E
   survivors.length + snapshots.length > 0 || archive !== undefined;
 
 /** The EtcdQuorum has what policies add to the spec, but lacks what has been rejected or postponed. */
-const describeTls = (observed: ObservedCluster): Pick<Situation, 'clientTls' | 'hasPeerTls' | 'usesCertManager'> => {
+const describeTls = (observed: ObservedCluster): Pick<Situation, 'usesCertManager'> => {
   const [etcdCluster, quorum] = [ifKnown(observed.etcdCluster), ifKnown(observed.quorum)];
   if (etcdCluster === undefined || quorum === undefined) return {};
-  const { client, peer, managed = false, plaintextClients = false } = etcdCluster.spec.tls ?? {};
+  const { client, peer, managed = false } = etcdCluster.spec.tls ?? {};
   const effective = quorum.spec.tls ?? {};
-  const isInSpec = client !== undefined || (managed && !plaintextClients);
   return {
-    clientTls: isInSpec ? 'spec' : effective.client === undefined ? 'nowhere' : 'policy',
-    hasPeerTls: managed || (peer ?? effective.peer) !== undefined,
     usesCertManager:
       managed ||
       (client?.certManager ?? peer?.certManager) !== undefined ||

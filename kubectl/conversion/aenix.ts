@@ -226,7 +226,7 @@ const replaceAutoTls = ({ to, namespace, warn, takesOver }: Subject): string | u
   const secret = `${to}-peer`;
   const now = takesOver
     ? `New members need a certificate from any CA: create a Secret ${secret} for *.${to}.${namespace}.svc and ${to}.${namespace}.svc, or use spec.tls.peer.certManager`
-    : 'They now replicate in plaintext unless you set spec.tls.peer';
+    : 'They now get a generated certificate if clients use TLS or passwords, and otherwise replicate in plaintext unless you set spec.tls.peer';
   warn(
     'spec.security.tls.peerSecret',
     `is not set, so members used self-signed peer certificates (peer-auto-tls). ${now}`,

@@ -42,10 +42,6 @@ const CONSEQUENCES: readonly (readonly [Applies, string])[] = [
     'clients must switch to http, and their data is no longer encrypted. EtcdUsers need TLS',
   ],
   [
-    adds(({ member }) => member.tls?.peer !== undefined),
-    'peer TLS cannot be removed once members use it. It does not affect clients',
-  ],
-  [
     adds(({ quorum }) => quorum.auth?.enabled === true),
     'clients must log in. Removing spec.auth.enabled again leaves authentication on; the way back is to set it to false',
   ],

@@ -4,6 +4,7 @@ import type { Step, StepOf } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
 import { fetchCertificates, useCertificate } from './certificates/ca-change.ts';
 import { deleteCopiedSecrets } from './certificates/copied-secrets.ts';
+import { generatePeerCertificate } from './certificates/generated-peer.ts';
 import { changePassword, disableAuth, enableAuth, keepPassword, recordAuth } from './certificates/passwords.ts';
 import { writeSigningKeys } from './certificates/signing-keys.ts';
 import type { ControllerContext } from './context.ts';
@@ -163,6 +164,7 @@ const STEP_HANDLERS: { readonly [Do in Step['do']]: (stepCtx: StepContext, step:
   DisableAuth: disableAuth,
   RecordAuth: recordAuth,
   UseCertificate: useCertificate,
+  GeneratePeerCertificate: generatePeerCertificate,
   FetchCertificates: fetchCertificates,
   CopySigningKeys: writeSigningKeys,
   DeleteCopiedSecrets: deleteCopiedSecrets,

@@ -299,11 +299,20 @@ const ORDER: Readonly<Record<string, Order>> = {
     both: () =>
       recreated(observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 | pod aaaaa filling | volume aaaaa id=a1')),
   },
-  'searchNewerBackups, remakeOutdatedPods': {
-    both: () =>
-      recreated(
-        observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 | pod aaaaa crashed outdated | volume aaaaa id=a1'),
-      ),
+  'searchNewerBackups, waitForPeerProtocol': { free: 'no member starts until both have nothing to do' },
+  'waitForPeerProtocol, remakeOutdatedPods': {
+    both: () => {
+      const of = observed(
+        'formed c1',
+        'want 1',
+        'slot 0 inc=aaaaa id=a1 | pod aaaaa crashed outdated | volume aaaaa id=a1',
+      );
+      const members = of.members.map((member) => ({
+        ...member,
+        volumes: member.volumes.map((volume) => ({ ...volume, peerTls: true })),
+      }));
+      return { ...of, members };
+    },
   },
   'remakeOutdatedPods, recreatePods': { free: 'they act on different Pods, and both finish within a second' },
   'recreatePods, lockConfig': { free: 'they act on different Pods, and both finish within a second' },

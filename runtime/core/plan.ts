@@ -52,6 +52,7 @@ import { observedAfterEnd } from './members/end-operation.ts';
 import { adoptRecords, closeToClients, lockConfig, openToClients, stopWrongData } from './members/identity.ts';
 import { continueChange } from './members/operation.ts';
 import { unknownMembers } from './members/orphans.ts';
+import { waitForPeerProtocol } from './members/peer-protocol.ts';
 import { waitForFiles } from './members/recreated-volumes.ts';
 import { deleteLeftovers, replaceMember, replacementBlocked, returnUnusedSlot, scale } from './members/replacement.ts';
 import { pause, recreatePods } from './members/restart.ts';
@@ -209,6 +210,8 @@ export const PHASES: readonly Phase[] = [
     waitForFiles,
     // The rules below would start members on volumes that may be older than the backups.
     searchNewerBackups,
+    // The rules below would start members that cannot reach each other.
+    waitForPeerProtocol,
     // Members that cannot start need the corrected spec even when there is no quorum.
     remakeOutdatedPods,
     // Must not depend on quorum, which cannot return until the Pods are recreated.

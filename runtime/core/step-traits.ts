@@ -202,6 +202,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   DisableAuth: { ...DEFAULTS, event: events.disableAuth },
   RecordAuth: DEFAULTS,
   UseCertificate: { ...DEFAULTS, event: events.useCertificate },
+  GeneratePeerCertificate: DEFAULTS,
   FetchCertificates: DEFAULTS,
   CopySigningKeys: DEFAULTS,
   DeleteCopiedSecrets: { ...DEFAULTS, event: events.deleteCopiedSecrets },

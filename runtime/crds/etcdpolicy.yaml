@@ -498,7 +498,7 @@ spec:
                               description: Minimum size, for storage that rejects small volumes. The volume is always large enough for two copies of the snapshot.
                     affinity:
                       type: object
-                      description: Scheduling constraints of the member Pods. By default, members prefer nodes that run no other member of the cluster.
+                      description: Scheduling constraints of the member Pods. Unless podAntiAffinity is set, members also prefer nodes that run no other member of the cluster.
                       properties:
                         nodeAffinity:
                           type: object
@@ -575,7 +575,7 @@ spec:
                         trafficDistribution: {type: string, enum: [PreferClose, PreferSameZone, PreferSameNode], description: "Routing preference of the Service. PreferClose and PreferSameZone prefer members in the client's zone, and PreferSameNode (Kubernetes 1.34 or later) those on its node. If unset, there is no preference."}
                     tls:
                       type: object
-                      description: TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster. Once members use it (see status.pendingTLS), only plaintextClients disables client TLS, and peer TLS cannot be disabled.
+                      description: TLS for client and peer connections, configured separately. You can enable TLS and change its Secrets and issuers on a running cluster. Once members use it (see status.pendingTLS), only plaintextClients disables client TLS. Peers keep TLS for good.
                       properties:
                         managed: {type: boolean, description: 'Enables mutual TLS for clients and peers, from two CAs that cert-manager creates and renews for this cluster. client and peer each take precedence if they are set.'}
                         client:
@@ -666,7 +666,7 @@ spec:
                                     commonName: {type: string, maxLength: 64, description: "Common name of the certificate. Defaults to the cluster's name. With spec.auth, applications authenticate as the etcd user of this name, so root gives full access to every application that mounts the Secret. If empty, the certificate has no common name and applications log in with a password, as etcd's JSON gateway requires."}
                         peer:
                           type: object
-                          description: TLS between members. It is always mutual, so a process without a certificate from the same CA cannot join. If unset, members communicate in plaintext.
+                          description: TLS between members. It is always mutual, so a process without a certificate from the same CA cannot join. If unset, the operator generates a certificate once clients use TLS or passwords.
                           x-kubernetes-validations:
                             - rule: has(self.secretRef) != has(self.certManager)
                               message: spec.defaults.tls.peer requires exactly one of secretRef and certManager; specify the Secret with the peer certificate, or a cert-manager issuer
@@ -756,7 +756,7 @@ spec:
                         repository: {type: string, maxLength: 255, description: Image repository without a tag or digest. The tag comes from spec.version. Defaults to the repository that the operator was installed with., x-kubernetes-validations: [{rule: "self.matches('^([a-zA-Z0-9][-a-zA-Z0-9.]*(:[0-9]+)?/)?[a-z0-9]+([._-]+[a-z0-9]+)*(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$')", message: 'spec.defaults.image.repository must be an image repository without a tag or digest, such as registry.example.org/mirror/etcd; the tag comes from spec.version'}]}
                         digests: {type: object, maxProperties: 64, description: 'Digests by tag, such as v3.6.16. Members and helper Pods run the image with the digest of the tag that follows from version and imageTagSuffix.', additionalProperties: {type: string, maxLength: 71, pattern: '^sha256:[0-9a-f]{64}$', description: 'Image digest, as sha256 followed by a colon and 64 hexadecimal digits.'}}
                     imageTagSuffix: {type: string, maxLength: 64, description: "Text to append to the image's tag, which is v followed by the version. For example, -fips.", x-kubernetes-validations: [{rule: "self.matches('^([-._a-zA-Z][-._a-zA-Z0-9]*)?$')", message: 'spec.defaults.imageTagSuffix must be the end of an image tag that does not start with a digit, such as -fips; for a digest, use spec.defaults.image.digests'}]}
-                    rebalance: {type: boolean, description: 'Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The member gets a new volume, and the move needs room for one more member. Defaults to false.'}
+                    rebalance: {type: boolean, description: 'Moves a member when the loss of one node or zone would cost the quorum and a better node exists. The member gets a new volume, and the move needs room for one more member. Defaults to true.'}
                     slowMembers: {type: string, enum: [Avoid, Report, Ignore], description: "What to do about a member whose disk or network is much slower than the others'. Avoid (the default) reports it as MemberSlow, moves leadership away from it and takes it out of the client Service until it recovers. Report only reports it. Ignore suits members that are far apart on purpose."}
                     minReadySeconds: {type: integer, format: int32, minimum: 0, maximum: 600, description: 'Seconds for which the other members must have been ready in the client Service before the operator takes a member out of it, so that a load balancer can follow. That member then keeps running for as long, up to 15 seconds. Defaults to 180 if externalService is a LoadBalancer, and otherwise to 0.'}
                     progressDeadlineSeconds: {type: integer, format: int32, minimum: 1, description: Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working on it. Defaults to 600. The operator adds minReadySeconds for each member.}

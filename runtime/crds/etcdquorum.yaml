@@ -684,7 +684,7 @@ spec:
                       required: [source, secretName]
                       description: TLS between members. If unset, they communicate in plaintext.
                       properties:
-                        source: {type: string, enum: [Secret, CertManager], description: 'Secret if the user provides the Secret, or CertManager.'}
+                        source: {type: string, enum: [Secret, CertManager, Generated], description: 'Secret if the user provides the Secret, CertManager, or Generated if the operator creates it.'}
                         secretName: {type: string, maxLength: 253, description: 'Secret with tls.crt, tls.key and ca.crt.'}
                 auth:
                   type: object
@@ -902,6 +902,11 @@ spec:
                   type: integer
                   format: int64
                   description: The default quota, in bytes, of the deleted cluster from whose retained volumes this one has resumed.
+                volumesUsePeerTLS:
+                  type: boolean
+                  description: >-
+                    Whether the members on existing volumes expect TLS from each other. Only set while the spec says
+                    otherwise. They start as they expect, and then switch to peer TLS in a rollout.
                 missingMembers:
                   type: array
                   maxItems: 10

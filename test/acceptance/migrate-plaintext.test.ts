@@ -58,9 +58,9 @@ test(
       withClient(member(), (client) => client.put('anonymous', '')),
       { reason: 'AuthRequired' },
     );
-    const exposed = (reason: 'PasswordsInPlaintext' | 'PeersUnprotected') =>
-      condition(() => getCluster(ns, NEW), 'Exposed', { status: 'True', reason }, TAKEOVER_WAIT);
-    await exposed('PasswordsInPlaintext');
+    const exposed = (expected: { status: 'True' | 'False'; reason: 'PasswordsInPlaintext' | 'NothingExposed' }) =>
+      condition(() => getCluster(ns, NEW), 'Exposed', expected, TAKEOVER_WAIT);
+    await exposed({ status: 'True', reason: 'PasswordsInPlaintext' });
     const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     await ns.apply(object('v1', 'PersistentVolumeClaim', 'backups', { spec: claim }));
     await takeSnapshot(ns, 'plaintext', { pvc: { claimName: 'backups' } }, NEW);
@@ -78,7 +78,7 @@ test(
     await assert.rejects(edit({ auth: { allowPlaintext: null } }), /requires spec.tls.client/);
     await ns.apply(tlsSecret('server', serverIdentity(ca, { cluster: NEW, namespace: ns.namespace }), ca.certificate));
     await edit({ tls: { client: { serverSecretRef: { name: 'server' } } }, auth: { allowPlaintext: null } });
-    await exposed('PeersUnprotected');
+    await exposed({ status: 'False', reason: 'NothingExposed' });
     await eventually(
       'the operator sends no more passwords in plaintext',
       async () => assert.equal((await ns.get(allKinds.etcdquorums, NEW))?.spec.auth?.allowPlaintext, undefined),

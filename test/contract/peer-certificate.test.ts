@@ -4,13 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { request } from 'node:https';
+import { type RequestOptions, request } from 'node:https';
 import { describe, test } from 'node:test';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { CLIENT_AUTH, type Identity, issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { peerNames } from '../../functions/tls/certificate-names.ts';
+import { createPeerCertificate } from '../../runtime/adapters/peer-certificate.ts';
 import { peers } from '../../runtime/adapters/peers.ts';
-import { peersName } from '../../runtime/core/cluster/trust.ts';
+import { peersName, requiredDNSNames } from '../../runtime/core/cluster/trust.ts';
 import { type EtcdTlsFiles, etcdConfigFile } from '../../runtime/core/pods/etcd-config.ts';
 import { memberEtcdVersions } from '../../scripts/lib/versions.ts';
 import type { MemberAddress } from './etcd-lab.ts';
@@ -50,17 +51,24 @@ const start = async (
     allowedName,
     members = [place],
     joinsAutoTls = false,
-  }: { allowedName?: string; members?: readonly MemberAddress[]; joinsAutoTls?: boolean },
+    generated,
+  }: {
+    allowedName?: string;
+    members?: readonly MemberAddress[];
+    joinsAutoTls?: boolean;
+    generated?: Awaited<ReturnType<typeof createPeerCertificate>>;
+  },
 ): Promise<EtcdProcess> => {
   const file = async (name: string, text: string): Promise<string> => {
     await bench.write(text, place.name, name);
     return bench.path(place.name, name);
   };
   const peerTls: EtcdTlsFiles = {
-    certFile: await file('tls.crt', own.certificate),
-    keyFile: await file('tls.key', own.key),
-    trustedCAFile: joinsAutoTls ? undefined : await file('ca.crt', ca.certificate),
+    certFile: await file('tls.crt', generated?.['tls.crt'] ?? own.certificate),
+    keyFile: await file('tls.key', generated?.['tls.key'] ?? own.key),
+    trustedCAFile: joinsAutoTls ? undefined : await file('ca.crt', generated?.['ca.crt'] ?? ca.certificate),
     clientCertAuth: !joinsAutoTls,
+    hasExclusiveCA: generated !== undefined,
     ...omitUndefined({ allowedName }),
   };
   const initialCluster = members.map(({ name, peerURL }) => ({ name, peerURL }));
@@ -74,8 +82,13 @@ const start = async (
 };
 
 /** The status code of a peer request, or the error that closed the connection. */
-const requestAs = async ({ certificate, key }: Identity, peerURL: string): Promise<string> => {
-  const call = request(`${peerURL}/members`, { ca: ca.certificate, cert: certificate, key, servername: 'localhost' });
+const requestAs = async (
+  { certificate, key }: Identity,
+  peerURL: string,
+  more: RequestOptions = {},
+): Promise<string> => {
+  const tls = { ca: ca.certificate, cert: certificate, key, servername: 'localhost' };
+  const call = request(`${peerURL}/members`, { ...tls, ...more });
   call.end();
   try {
     const [{ statusCode }] = await once(call, 'response');
@@ -99,7 +112,29 @@ const handshakeAs = ({ certificate, key }: Identity, { peerURL }: MemberAddress)
     AbortSignal.timeout(20_000),
   );
 
+/** Istio's sidecar connects to the container from this address, to which no name in a certificate resolves. */
+const BEHIND_SIDECAR = { localAddress: '127.0.0.6', family: 4 };
+
+const generate = () =>
+  createPeerCertificate({
+    caName: 'etcd peer CA',
+    dnsNames: requiredDNSNames('peer', 'demo', 'team-a'),
+    notBefore: new Date(Date.now() - 60_000),
+    notAfter: new Date(Date.now() + 3_600_000),
+  });
+
 for (const version of memberEtcdVersions) {
+  test(`a member of etcd ${version} with a generated certificate accepts only that, also behind a sidecar`, async () => {
+    await using bench = await EtcdWorkbench.open();
+    const [place, generated, another] = [await peerAddress('m0'), await generate(), await generate()];
+    await (await start(bench, version, place, { generated })).waitForLine(/ready to serve client requests/);
+    const options = { ...BEHIND_SIDECAR, ca: generated['ca.crt'], servername: `m0.${NAME}` };
+    const ask = (certificate = '', key = '') => requestAs({ certificate, key }, place.peerURL, options);
+    assert.equal(await ask(generated['tls.crt'], generated['tls.key']), '200');
+    for (const answer of [await ask(another['tls.crt'], another['tls.key']), await ask()])
+      assert.match(answer, /ALERT|ECONNRESET/);
+  });
+
   test(`a new member of etcd ${version} joins an old one with --peer-auto-tls, using an undocumented configuration key`, async () => {
     await using bench = await EtcdWorkbench.open();
     const members = [await peerAddress('old'), await peerAddress('new')] as const;
@@ -130,6 +165,7 @@ for (const version of memberEtcdVersions) {
       const member = await start(bench, version, place, { allowedName: NAME });
       await member.waitForLine(/ready to serve client requests/);
       assert.equal(await requestAs(own, place.peerURL), '200');
+      assert.equal(await requestAs(own, place.peerURL, BEHIND_SIDECAR), '200');
       assert.deepEqual(await handshakeAs(own, place), { distrusted: undefined, refuses: false });
       assert.equal((await handshakeAs(issue({ subject: 'outsider' }), place)).refuses, true);
       for (const foreign of [peerCertificateFor('demo', 'team-b'), peerCertificateFor('other', 'team-a')]) {
@@ -143,6 +179,7 @@ for (const version of memberEtcdVersions) {
       const member = await start(bench, version, place, {});
       await member.waitForLine(/ready to serve client requests/);
       assert.equal(await requestAs(peerCertificateFor('demo', 'team-b'), place.peerURL), '200');
+      assert.notEqual(await requestAs(own, place.peerURL, BEHIND_SIDECAR), '200');
     });
 
     test('bootstraps with a member that checks no names, as during an operator upgrade', async () => {

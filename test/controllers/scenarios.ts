@@ -24,6 +24,7 @@ import { seedingScenarios } from './restore/seeding-scenarios.ts';
 import type { Scenario } from './scenario.ts';
 import { authScenarios } from './security/auth-scenarios.ts';
 import { caScenarios } from './security/ca-scenarios.ts';
+import { generatedPeerScenarios } from './security/generated-peer-scenarios.ts';
 import { tlsScenarios } from './security/tls-scenarios.ts';
 import { defragScenarios } from './storage/defrag-scenarios.ts';
 import { adoptionScenarios } from './takeover/adoption-scenarios.ts';
@@ -77,6 +78,7 @@ const bootstraps: readonly Scenario[] = [
 export const scenarios: readonly Scenario[] = [
   ...bootstraps,
   ...tlsScenarios,
+  ...generatedPeerScenarios,
   ...authScenarios,
   ...caScenarios,
   ...defragScenarios,

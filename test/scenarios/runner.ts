@@ -250,6 +250,8 @@ export const describeStep = (step: Step): string => {
       return step.do;
     case 'DeleteHelperPods':
       return `DeleteHelperPods ${names(step.pods)}`;
+    case 'GeneratePeerCertificate':
+      return step.do;
     case 'FetchCertificates':
       return `FetchCertificates ${names(step.pods)}`;
     case 'BeginReturn':

@@ -83,6 +83,7 @@ export const STEP_COVERAGE = {
   DisableAuth: ACCESS,
   RecordAuth: ACCESS,
   UseCertificate: ACCESS,
+  GeneratePeerCertificate: ACCESS,
   FetchCertificates: ACCESS,
   DeleteCopiedSecrets: ACCESS,
   CopySigningKeys: ACCESS,

@@ -38,14 +38,14 @@ const client = { serverSecretRef: { name: 'server' } };
 const managed = { tls: { managed: true } };
 const auth = { auth: { enabled: true, allowPlaintext: true } };
 const restore = { bootstrap: { restore: { source: { pvc: { claimName: 'backups', subPath: 'one.db' } } } } };
-const [HTTPS, CERTIFICATE, PEERS] = [/switch to https.*plaintextClients/, /present a certificate/, /^peer TLS cannot/];
+const [HTTPS, CERTIFICATE] = [/switch to https.*plaintextClients/, /present a certificate/];
 
 const EDITS: readonly (readonly [what: string, spec: object, patch: object, warnings: readonly RegExp[]])[] = [
   ['client TLS', {}, { tls: { client } }, [HTTPS]],
   ['mutual TLS', { tls: { client } }, { tls: { client: { operatorClientSecretRef: { name: 'o' } } } }, [CERTIFICATE]],
-  ['managed TLS', {}, managed, [HTTPS, CERTIFICATE, PEERS]],
-  ['managed TLS beside client TLS', { tls: { client } }, managed, [PEERS]],
-  ['managed TLS for the peers', {}, { tls: { managed: true, plaintextClients: true } }, [PEERS]],
+  ['managed TLS', {}, managed, [HTTPS, CERTIFICATE]],
+  ['managed TLS beside client TLS', { tls: { client } }, managed, []],
+  ['managed TLS for the peers', {}, { tls: { managed: true, plaintextClients: true } }, []],
   ['plaintext clients', managed, { tls: { plaintextClients: true } }, [/switch to http,/]],
   ['authentication', {}, auth, [/must log in.*set it to false/]],
   ['dropping auth', auth, { auth: null }, [/stays on/]],

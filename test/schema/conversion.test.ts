@@ -4,10 +4,7 @@ import { readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { parse, parseAllDocuments } from 'yaml';
-import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
-import { API_VERSION } from '../../api/names.ts';
-import { reconcile } from '../../functions/policy/policy.fixture.ts';
+import { parseAllDocuments } from 'yaml';
 import { type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 
@@ -39,19 +36,4 @@ describe('the API server accepts the output of kubectl etcd convert', () => {
       }
     });
   }
-});
-
-it("the migration guide's recipe secures the peers of a default Bitnami release, and leaves its clients alone", async () => {
-  const guide = await readFile(join(root, 'docs/guides/migrate-command.md'), 'utf8');
-  const recipe = parse(/Secure the peers.*?```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '');
-  const auth = { enabled: true, allowPlaintext: true, rootCredentialsSecretRef: { name: 'root' } };
-  const spec = { version: '3.6.16', auth, options: { grpcKeepaliveInterval: '30s' } };
-  const path = `/apis/${API_VERSION}/namespaces/default/etcdclusters`;
-  const metadata = { name: 'migrated' };
-  await server.request('POST', path, { apiVersion: API_VERSION, kind: 'EtcdCluster', metadata, spec });
-  await server.request('PATCH', `${path}/migrated/status`, { status: { clusterID: 'c1', authEnabled: true } });
-  const { code, body } = await server.request('PATCH', `${path}/migrated`, recipe);
-  assert.equal(code, 200, body.message);
-  const member = reconcile({ claim: body.spec, policies: [] }).desired.resources?.['member-0']?.resource as EtcdMember;
-  assert.deepEqual(Object.keys(member.spec.tls ?? {}), ['peer']);
 });

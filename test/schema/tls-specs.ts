@@ -384,14 +384,6 @@ export const validTlsSpecs: [string, Spec][] = [
 export const invalidTlsChanges: [string, Spec, Spec, string, string][] = [
   ['the removal of managed TLS', managed, {}, 'spec.tls.client', 'set spec.tls.plaintextClients'],
   [
-    'managed TLS replaced by plaintext',
-    managed,
-    { tls: { plaintextClients: true } },
-    'spec.tls.peer',
-    'keep spec.tls.peer or',
-  ],
-  ['managed TLS replaced for clients only', managed, { tls: { client: mutual } }, 'spec.tls.peer', 'cannot be removed'],
-  [
     'managed TLS that is no longer mutual',
     managed,
     { tls: { managed: true, client: issued } },
@@ -399,13 +391,6 @@ export const invalidTlsChanges: [string, Spec, Spec, string, string][] = [
     'would disable the mutual TLS',
   ],
   ['the removal of client TLS', { tls: { client: own } }, { tls: {} }, 'spec.tls.client', 'cannot be removed'],
-  [
-    'the removal of peer TLS',
-    { tls: { client: own, peer: { secretRef: { name: 'peer' } } } },
-    { tls: { client: own } },
-    'spec.tls.peer',
-    'cannot be removed',
-  ],
   ['the removal of all TLS', { tls: { client: own } }, {}, 'spec.tls.client', 'set spec.tls.plaintextClients'],
   [
     'a switch to cert-manager that omits the client issuer',
@@ -429,18 +414,14 @@ const managedPeers = { tls: { managed: true, plaintextClients: true } };
 /** A description, the specs before and after a revert, and the parts that must be in `status.pendingTLS` for it. */
 export const tlsReverts: [string, Spec, Spec, string[]][] = [
   ['client TLS', { tls: { client: own } }, {}, ['Client']],
-  ['peer TLS', { tls: { peer } }, {}, ['Peer']],
-  ['client and peer TLS', { tls: { client: own, peer } }, {}, ['Client', 'Peer']],
+  ['client and peer TLS', { tls: { client: own, peer } }, {}, ['Client']],
   ['client TLS beside peer TLS', { tls: { client: own, peer } }, { tls: { peer } }, ['Client']],
-  ['peer TLS beside client TLS', { tls: { client: own, peer } }, { tls: { client: own } }, ['Peer']],
   ['mutual TLS from cert-manager', clientWith({}), { tls: { client: own } }, ['Mutual']],
   ['mutual TLS from Secrets', { tls: { client: mutual } }, { tls: { client: issued } }, ['Mutual']],
-  ['managed TLS', managed, {}, ['Client', 'Peer']],
-  ['managed TLS by disabling it', managed, { tls: { managed: false } }, ['Client', 'Peer']],
+  ['managed TLS', managed, {}, ['Client']],
+  ['managed TLS by disabling it', managed, { tls: { managed: false } }, ['Client']],
   ['managed TLS to peer TLS', managed, { tls: { peer } }, ['Client']],
-  ['managed TLS to mutual TLS', managed, { tls: { client: mutual } }, ['Peer']],
-  ['managed TLS to client TLS', managed, { tls: { client: own } }, ['Mutual', 'Peer']],
-  ['managed TLS for peers', { tls: { managed: true, client: own } }, { tls: { client: own } }, ['Peer']],
+  ['managed TLS to client TLS', managed, { tls: { client: own } }, ['Mutual']],
 ];
 
 export const tlsChanges: [string, Spec, Spec][] = [
@@ -460,11 +441,11 @@ export const tlsChanges: [string, Spec, Spec][] = [
   ['client TLS added to managed TLS for the peers', managedPeers, { tls: { managed: true, client: own } }],
   ['the removal of plaintextClients', { tls: { plaintextClients: true } }, {}],
   ['TLS enabled', {}, { tls: { client: own, peer: { secretRef: { name: 'peer' } } } }],
-  [
-    'the removal of peer TLS that only a cancelled takeover needed',
-    { ...peerWith({}), takeover: { peerAutoTLS: true } },
-    {},
-  ],
+  ['the removal of peer TLS', { tls: { peer } }, {}],
+  ['the removal of peer TLS beside client TLS', { tls: { client: own, peer } }, { tls: { client: own } }],
+  ['managed TLS replaced by plaintext', managed, { tls: { plaintextClients: true } }],
+  ['managed TLS replaced for clients only', managed, { tls: { client: mutual } }],
+  ['the removal of managed TLS beside client TLS', { tls: { managed: true, client: own } }, { tls: { client: own } }],
   ['the removal of an empty tls', { tls: {} }, {}],
   ['a switch from user-provided Secrets to cert-manager', { tls: { client: own } }, { tls: { client: issued } }],
   ['a switch from cert-manager to user-provided Secrets', { tls: { client: issued } }, { tls: { client: own } }],

@@ -25,7 +25,7 @@ export type CertificateInfo = {
   readonly purpose: string;
   readonly secret: string;
   /** Who is responsible for renewing it. */
-  readonly renewedBy: 'cert-manager' | 'you';
+  readonly renewedBy: 'cert-manager' | 'the operator' | 'you';
   /** Absent without a cert-manager Certificate, because the plugin does not read Secrets. */
   readonly endsAt?: string;
   readonly renewedAt?: string;
@@ -70,13 +70,14 @@ const buildCertificateInfo = (
 ): CertificateInfo[] => {
   if (secret === undefined) return [];
   const found = issued.find(({ spec }) => spec?.secretName === secret);
+  // A user-provided Secret may also be managed by a Certificate.
+  const issuer = source === 'CertManager' || found !== undefined ? 'cert-manager' : 'you';
   const { notAfter, renewalTime } = found?.status ?? {};
   return [
     {
       purpose,
       secret,
-      // A user-provided Secret may also be managed by a Certificate.
-      renewedBy: source === 'CertManager' || found !== undefined ? 'cert-manager' : 'you',
+      renewedBy: source === 'Generated' ? 'the operator' : issuer,
       ...omitUndefined({
         endsAt: notAfter,
         renewedAt: renewalTime,

@@ -289,9 +289,7 @@ const planEdit = async (
     const outcome = outcomeOf(simulation);
     const reverts =
       outcome !== 'Refused' && desired.spec.storage?.replaceVolumes !== true && lowersSize(current.spec, desired.spec);
-    const needsNodes =
-      desired.spec.rebalance === true ||
-      simulation.steps.some((step) => step.do === 'RemoveMember' && step.standIn !== true);
+    const needsNodes = simulation.steps.some((step) => step.do === 'RemoveMember' && step.standIn !== true);
     return {
       outcome: outcome === 'Nothing' && reverts ? 'Changes' : outcome,
       ...simulation,

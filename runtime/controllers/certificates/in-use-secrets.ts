@@ -43,7 +43,7 @@ export const writeInUseSecret = async (
     readonly observed: Pick<InUse, 'namespace' | 'cluster'> & { readonly quorum?: InUse['quorum'] | undefined };
     readonly signal: AbortSignal;
   },
-  contents: Pick<InUse, 'purpose' | 'data' | 'annotations'>,
+  contents: Pick<InUse, 'purpose' | 'name' | 'data' | 'annotations'>,
 ): Promise<void> => {
   const { namespace, cluster, quorum } = observed;
   if (quorum === undefined) return;

@@ -35,10 +35,15 @@ export const observedCertificates = (
   read: ReadSecret,
 ): readonly ObservedCertificate[] => {
   const issued = issuedSecretNames(cluster, tls);
-  const readSource = (secret: Stored<Secret>, caSecret: Secret): ObservedSecret =>
-    issued.includes(secret.metadata.name) && isUnrelated(secret)
+  const generated = tls?.peer?.source === 'Generated' ? tls.peer.secretName : undefined;
+  const readSource = (secret: Stored<Secret>, caSecret: Secret): ObservedSecret => {
+    const { name } = secret.metadata;
+    // The controller may write only Secrets of its own type, which is otherwise no valid source.
+    if (name === generated && secret.type === IN_USE_TYPE) return { ...read(secret, caSecret), type: 'Opaque' };
+    return name === generated || (issued.includes(name) && isUnrelated(secret))
       ? { ...read(secret, caSecret), isUnrelated: true }
       : read(secret, caSecret);
+  };
   const observed = (
     role: ObservedCertificate['role'],
     secretName: string,

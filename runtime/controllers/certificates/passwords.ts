@@ -35,9 +35,15 @@ const generatePassword = async ({ ctx, observed, signal }: StepContext): Promise
   const { namespace, cluster, quorum } = observed;
   if (quorum === undefined) return DONE;
   const data = { username: btoa('root'), password: btoa(randomBytes(24).toString('hex')) };
-  const secret = inUseSecret({ namespace, cluster, quorum, purpose: 'root', data });
-  const named = { ...secret, metadata: { ...secret.metadata, name: generatedRootSecretName(cluster) } };
-  ctx.secrets.keep(await ctx.kube.create(resources.secrets, named, { signal, fieldManager: FIELD_MANAGER }));
+  const secret = inUseSecret({
+    namespace,
+    cluster,
+    quorum,
+    purpose: 'root',
+    name: generatedRootSecretName(cluster),
+    data,
+  });
+  ctx.secrets.keep(await ctx.kube.create(resources.secrets, secret, { signal, fieldManager: FIELD_MANAGER }));
   return DONE;
 };
 

@@ -8,8 +8,9 @@ import { ANNOTATIONS, LABELS, ROLE_DIVERTED, ROLE_LEAVING, ROLE_UNVERIFIED, ROLE
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { stoppedAnnotation } from '../../core/members/stopped-volumes.ts';
+import { advertisedPeerURL } from '../../core/pods/member-config.ts';
 import { controlledBy, incarnationRefs } from '../../core/pods/member-pod.ts';
-import { hasPodOrVolume } from '../../core/pods/member-predicates.ts';
+import { allPods, hasPodOrVolume } from '../../core/pods/member-predicates.ts';
 import { memberStatus } from '../../core/report/member-report.ts';
 import { resources } from '../../ports/kube.ts';
 import { FIELD_MANAGER } from '../context.ts';
@@ -99,6 +100,7 @@ const openPod = async (stepCtx: StepContext, pod: StepOf<'OpenToClients'>['pods'
     const volume = observed.members.flatMap(({ volumes }) => volumes).find(({ name }) => name === pod.volume);
     if (volume === undefined) return;
     const floor = volume.revisionFloor ?? 0n;
+    const config = allPods(decision.clusterState).find(({ uid }) => uid === pod.uid)?.config;
     // Record the identity on the volume before the member serves clients, or it could later be started on an empty
     // volume.
     const annotated = await patchVolume(stepCtx, volume, {
@@ -107,6 +109,7 @@ const openPod = async (stepCtx: StepContext, pod: StepOf<'OpenToClients'>['pods'
         [ANNOTATIONS.memberID]: pod.memberID,
         [ANNOTATIONS.servedUID]: volume.uid,
         [ANNOTATIONS.stoppedAt]: null,
+        [ANNOTATIONS.peerTls]: String(advertisedPeerURL(config ?? '')?.startsWith('https:') === true),
         [ANNOTATIONS.revisionFloor]: String(pod.revision > floor ? pod.revision : floor),
         ...(clusterUID === undefined ? {} : { [ANNOTATIONS.clusterUID]: clusterUID }),
       },

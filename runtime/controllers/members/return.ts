@@ -47,6 +47,7 @@ export const reattachVolumes = async (stepCtx: StepContext, { volumes }: StepOf<
           [ANNOTATIONS.retainedMember]: null,
           [ANNOTATIONS.finalSnapshot]: null,
           [ANNOTATIONS.clusterUID]: clusterUID,
+          [ANNOTATIONS.peerTls]: String(volume.peerTls),
           ...stoppedAnnotation(observed.now),
         },
       }),

@@ -89,6 +89,7 @@ export const observedVolume = async (
   const { metadata, status, spec } = volume;
   const { name, uid } = metadata;
   const annotation = (key: string): string | undefined => metadata.annotations?.[key];
+  const peerTls = annotation(ANNOTATIONS.peerTls);
   const users = pods.filter((pod) => pod.name === name || pod.name === seedPodNameFor(name));
   // A volume seeded by a restore in place has no Pod until the member starts on it.
   const shouldFindNode =
@@ -108,6 +109,7 @@ export const observedVolume = async (
     revisionFloor: parseRevisionFloor(annotation(ANNOTATIONS.revisionFloor)),
     namespace: annotation(ANNOTATIONS.namespace),
     unserved: observeUnserved(volume),
+    peerTls: peerTls === undefined ? undefined : peerTls === 'true',
     stoppedAt: annotation(ANNOTATIONS.stoppedAt),
     requested: spec?.resources?.requests?.storage,
     capacity: status?.capacity?.storage,

@@ -33,6 +33,7 @@ import {
 } from '../cluster/trust.ts';
 import { copiedFrom } from '../members/copied-volumes.ts';
 import { hasOutdatedTrust } from '../rollout/restarts.ts';
+import { hasOldMembers } from '../takeover/state/old-members.ts';
 import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 
 export const PURPOSES = {
@@ -109,9 +110,11 @@ const clientPropagationRemainingMs = (s: ClusterState, certificate: ObservedCert
     (inUseRecord(certificate)?.changedAt ?? 0) + clientsMs(s) - s.observed.now,
   );
 
-/** The controller cannot restart the Pods of an adopted StatefulSet to make them trust another CA. */
+/** The controller cannot restart the old members of a takeover to make them trust another CA. */
 export const dependsOnOldCA = (s: ClusterState, role: CertificateRole): boolean =>
-  statefulSetMembers(s).length > 0 && !(role === 'peer' && s.quorum?.status.takingOver?.peerAutoTLS === true);
+  role === 'peer'
+    ? hasOldMembers(s) && s.quorum?.status.takingOver?.peerAutoTLS !== true
+    : statefulSetMembers(s).length > 0;
 
 type UseCertificate = StepOf<'UseCertificate'>;
 

@@ -11,6 +11,8 @@ export type InUse = {
   readonly cluster: string;
   readonly quorum: Pick<ObservedQuorum, 'uid' | 'controllerUID'>;
   readonly purpose: InUsePurpose;
+  /** For a Secret that the controller generates, and from which it then makes the copy for this purpose. */
+  readonly name?: string;
   readonly annotations?: Readonly<Record<string, string>> | undefined;
   /** Base64-encoded, as in any Secret. */
   readonly data: Readonly<Record<string, string>>;
@@ -64,13 +66,13 @@ export const formerPasswords = (stored: string | undefined): readonly string[] =
   }
 };
 
-export const inUseSecret = ({ namespace, cluster, quorum, purpose, annotations, data }: InUse) =>
+export const inUseSecret = ({ namespace, cluster, quorum, purpose, name, annotations, data }: InUse) =>
   ({
     apiVersion: 'v1',
     kind: 'Secret',
     type: IN_USE_TYPE,
     metadata: {
-      name: inUseSecretName(cluster, purpose),
+      name: name ?? inUseSecretName(cluster, purpose),
       namespace,
       labels: clusterLabels(cluster),
       annotations: { ...annotations, [ANNOTATIONS.namespace]: namespace },

@@ -18,6 +18,7 @@ import {
   dropObsoleteCAs,
   findCertificateBlocker,
 } from './ca-change.ts';
+import { generatePeerCertificate } from './generated-peer.ts';
 import { holdForSecret } from './secret-hold.ts';
 
 /** How long a new cluster waits for the gateway's certificate after the same issuer has signed the operator's. */
@@ -76,6 +77,8 @@ export const useCertificates: Rule<Recorded> = {
   evaluate: (s) => {
     const { certificates } = s.observed;
     if (certificates === undefined || s.quorum.spec.replicas === 0) return undefined;
+    const generation = generatePeerCertificate(s);
+    if (generation !== undefined) return generation;
     const gateway = gatewayCertificate(s);
     const unusable = certificates.filter((certificate) => findCertificateBlocker(s, certificate) !== undefined);
     const others = certificates.filter((certificate) => certificate !== gateway && !unusable.includes(certificate));

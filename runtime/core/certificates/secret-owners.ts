@@ -19,6 +19,7 @@ import {
   API_VERSION,
   CERTIFICATE_PURPOSES,
   certificateSecretName,
+  generatedPeerSecretName,
   generatedRootSecretName,
   IN_USE_TYPE,
   inUseSecretName,
@@ -90,7 +91,8 @@ const isClusterSecret = (secret: Stored<Secret>, cluster: string): boolean => {
     inUseSecretName(cluster, purpose),
   );
   return secret.type === IN_USE_TYPE
-    ? labels?.[LABELS.cluster] === cluster && [...copies, ...rootSecretNames(cluster)].includes(name)
+    ? labels?.[LABELS.cluster] === cluster &&
+        [...copies, generatedPeerSecretName(cluster), ...rootSecretNames(cluster)].includes(name)
     : isIssued(secret, cluster) && [...issued, ...caSecretNames(cluster)].includes(name);
 };
 

@@ -234,6 +234,8 @@ export type ObservedVolume = {
    * that the data may be from a backup.
    */
   readonly unserved?: 'unrecorded' | 'recreated' | undefined;
+  /** Whether its member last served with peer TLS. Earlier releases did not record that. */
+  readonly peerTls?: boolean | undefined;
   /** Set from a pause or deletion of the cluster until a member serves from the volume again. */
   readonly stoppedAt?: string | undefined;
   /** The size that the PersistentVolumeClaim requests, as written: `10Gi`. */

@@ -600,6 +600,8 @@ export type Step =
   | { readonly do: 'CopySigningKeys' }
   /** Deletes the copied Secrets that the controller wrote or cert-manager issued for the cluster in namespace `from`. */
   | { readonly do: 'DeleteCopiedSecrets'; readonly from: string }
+  /** Writes a new peer certificate, from a new CA, to the Secret that the controller generates. */
+  | { readonly do: 'GeneratePeerCertificate'; readonly notBefore: Instant; readonly notAfter: Instant }
   /** Updates a Pod annotation so that kubelets refresh the certificates now instead of within a minute. Idempotent. */
   | { readonly do: 'FetchCertificates'; readonly pods: readonly ObjectName[]; readonly certificates: string }
 
@@ -625,7 +627,7 @@ export type Step =
       readonly skipsRestore?: true;
     }
   /** Reassigns the retained volumes to their members and clears `status.returning`. */
-  | { readonly do: 'TakeBack'; readonly volumes: readonly ObjectName[] }
+  | { readonly do: 'TakeBack'; readonly volumes: readonly (ObjectName & { readonly peerTls: boolean })[] }
   /** Deletes retained volumes whose retention period has expired. */
   | { readonly do: 'DeleteExpired'; readonly volumes: readonly ObjectName[] }
   /** Deletes the cluster: Pods, then volumes, then finalizers. Volumes that must be retained are released instead. */

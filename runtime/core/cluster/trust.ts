@@ -65,7 +65,7 @@ export type ObservedLeaf = {
 
 /** What a TLS Secret contains, without the private key. */
 export type ObservedSecret = {
-  /** cert-manager has to issue a Secret of this name, but this one was created for something else. */
+  /** cert-manager or the controller has to issue a Secret of this name, but this one was created for something else. */
   readonly isUnrelated?: true;
   readonly type: string;
   /** Which of `tls.crt`, `tls.key` and `ca.crt` are missing. */
@@ -208,7 +208,7 @@ export const certificateProblem = (
   if (secret.value.isUnrelated)
     return problem(
       'SecretTaken',
-      'it was not issued for this cluster, so cert-manager may not overwrite it; delete it if nothing uses it',
+      'it was not issued for this cluster, so it is not overwritten; delete it if nothing uses it',
     );
   const { type, missing, unreadable, tooLarge, leaf, authorities: cas } = secret.value;
   if (!TYPES.includes(type)) return problem('SecretWrongType', `its type is ${type}, not ${TYPES.join(' or ')}`);

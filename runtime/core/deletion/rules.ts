@@ -52,7 +52,7 @@ const retainedMemberOn = (s: ClusterState, slot: Slot, volume: ObservedVolume): 
         clusterID,
         memberID,
         version,
-        peerTls: tls?.peer !== undefined,
+        peerTls: volume.peerTls ?? tls?.peer !== undefined,
         deletedAt: s.observed.now,
         source: slot.member.status.bootstrapSource ?? '',
         ...omitUndefined({ quota: derivedQuota === true ? options?.quotaBackendBytes : undefined }),

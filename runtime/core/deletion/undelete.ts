@@ -62,16 +62,10 @@ const discardCommand = ({ namespace, cluster }: Named): string =>
   `kubectl delete pvc -l ${LABELS.retained}=${cluster} -n ${namespace}`;
 
 /** Why the members could not start on the volume with the current spec. */
-const resumeBlocker = ({ version, tls }: EtcdQuorumSpec, { of }: MemberVolume): string | undefined => {
-  if (validateVersionChange(of.version, version) !== undefined || needsDowngrade(of.version, version)) {
-    return `etcd ${version} cannot open the data of etcd ${of.version}: set spec.version to ${of.version}`;
-  }
-  const peerTls = tls?.peer !== undefined;
-  if (peerTls === of.peerTls) return undefined;
-  return of.peerTls
-    ? 'its members use peer TLS: set spec.tls.peer again'
-    : 'its members do not use peer TLS: remove spec.tls.peer';
-};
+const resumeBlocker = ({ version }: EtcdQuorumSpec, { of }: MemberVolume): string | undefined =>
+  validateVersionChange(of.version, version) !== undefined || needsDowngrade(of.version, version)
+    ? `etcd ${version} cannot open the data of etcd ${of.version}: set spec.version to ${of.version}`
+    : undefined;
 
 /** Why a cluster with this spec cannot resume from the volumes, and what the user can do. */
 export const resumeRefusal = (
@@ -142,7 +136,7 @@ const reassignVolumes = (s: Recorded, retained: readonly ObservedRetained[]): St
     ({ member: { spec } }) => spec.derivedQuota && (spec.options?.quotaBackendBytes ?? 0) < retainedQuota,
   )
     ? wait('Returning', 'waiting for Crossplane to remove the default quota of a new cluster', RETRY_MS)
-    : { do: 'TakeBack', volumes: volumes.map(named) };
+    : { do: 'TakeBack', volumes: volumes.map((volume) => ({ ...named(volume), peerTls: volume.of.peerTls })) };
 };
 
 export const bringBack: Rule<Recorded> = {

@@ -28,6 +28,8 @@ export type EtcdTlsFiles = {
   readonly clientCertAuth: boolean;
   /** If set, the other side's certificate must also be valid for this name. See api/allowed-names.ts. */
   readonly allowedName?: string | undefined;
+  /** Whether the CAs have issued no certificate but that of this cluster's members. */
+  readonly hasExclusiveCA?: boolean | undefined;
 };
 
 export type EtcdPeer = { readonly name: string; readonly peerURL: string };
@@ -110,7 +112,7 @@ export const optionProblems = (options: EtcdMemberOptions): readonly string[] =>
 
 type Value = string | number | boolean | readonly string[] | { readonly [key: string]: Value };
 
-const transportSecurity = (files: EtcdTlsFiles): Value => ({
+const transportSecurity = (files: EtcdTlsFiles): Record<string, Value> => ({
   'cert-file': files.certFile,
   'key-file': files.keyFile,
   ...omitUndefined({
@@ -121,6 +123,29 @@ const transportSecurity = (files: EtcdTlsFiles): Value => ({
   'client-cert-auth': files.clientCertAuth,
   ...(files.allowedName === undefined ? {} : { 'allowed-hostname': [files.allowedName] }),
 });
+
+/**
+ * etcd also compares a peer's source address with the names in its certificate, which fails behind a sidecar proxy:
+ * Istio's connects from 127.0.0.6. That check is left on only where nothing else shows that the peer is a member.
+ *
+ * `PeerTLSInfo` is undocumented, but etcd unmarshals every configuration field by its Go name. In 3.5 that is the only
+ * way to skip the check. See also docs/design/migration.md#peer-tls-during-a-takeover.
+ */
+const peerSecurity = ({ peerTls, minor, trustsAnyPeer }: EtcdConfig): Record<string, Value> => {
+  if (peerTls === undefined) return {};
+  const acceptsAnyAddress = peerTls.allowedName !== undefined || peerTls.hasExclusiveCA === true;
+  const info = {
+    ...(trustsAnyPeer === true && { InsecureSkipVerify: true }),
+    ...(acceptsAnyAddress && minor === '3.5' && { SkipClientSANVerify: true }),
+  };
+  return {
+    'peer-transport-security': {
+      ...transportSecurity(peerTls),
+      ...(acceptsAnyAddress && minor !== '3.5' && { 'skip-client-san-verification': true }),
+    },
+    ...(Object.keys(info).length > 0 && { PeerTLSInfo: info }),
+  };
+};
 
 /**
  * The initial corruption check and the user's feature gates. etcd 3.6 has a gate for that check, and 3.7 no longer
@@ -193,10 +218,7 @@ const entries = (config: EtcdConfig): Record<string, Value> => {
     ...extra.entries,
     ...(config.jwt === undefined ? {} : { 'auth-token': tokenProvider(config.jwt) }),
     ...(config.clientTls === undefined ? {} : { 'client-transport-security': transportSecurity(config.clientTls) }),
-    ...(config.peerTls === undefined ? {} : { 'peer-transport-security': transportSecurity(config.peerTls) }),
-    // This key is undocumented, but etcd unmarshals every configuration field by its Go name. See
-    // docs/design/migration.md#peer-tls-during-a-takeover.
-    ...(config.trustsAnyPeer === true ? { PeerTLSInfo: { InsecureSkipVerify: true } } : {}),
+    ...peerSecurity(config),
     ...(config.forceNewCluster === true ? { 'force-new-cluster': true } : {}),
   };
 };

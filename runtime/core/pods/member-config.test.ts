@@ -93,10 +93,10 @@ describe('the configuration of a later start', () => {
 });
 
 describe('peer TLS', () => {
-  const peers = (version: string): unknown => {
+  const peers = (version: string, secretName = 'demo-peer-tls', key = 'peer-transport-security'): unknown => {
     const { s, slot, token } = setup(running);
-    const spec = { ...slot.member.spec, version, tls: { peer: { secretName: 'demo-peer-tls' } } };
-    return setting(restartConfig(s, { ...slot, member: { ...slot.member, spec } }, token), 'peer-transport-security');
+    const spec = { ...slot.member.spec, version, tls: { peer: { secretName } } };
+    return setting(restartConfig(s, { ...slot, member: { ...slot.member, spec } }, token), key);
   };
 
   it('requires the name of the cluster in certificates, because the same CA may sign for other clusters', () => {
@@ -106,11 +106,17 @@ describe('peer TLS', () => {
       'trusted-ca-file': '/etc/etcd/peer-ca.crt',
       'client-cert-auth': true,
       'allowed-hostname': ['demo.team-a.svc'],
+      'skip-client-san-verification': true,
     });
   });
 
   it('requires only the CA in etcd versions that do not support a list of names', () => {
     assert.ok(!('allowed-hostname' in (peers('3.5.14') as object)));
+  });
+
+  it("checks a peer's address in those versions, unless the CA has signed nothing else", () => {
+    assert.equal(peers('3.5.14', 'demo-peer-tls', 'PeerTLSInfo'), undefined);
+    assert.deepEqual(peers('3.5.14', 'demo-generated-peer', 'PeerTLSInfo'), { SkipClientSANVerify: true });
   });
 });
 

@@ -8,6 +8,7 @@ import {
   clientURL,
   DATA_MOUNT,
   GATEWAY_TLS_MOUNT,
+  generatedPeerSecretName,
   hasPeerURL,
   incarnationName,
   JWT_KEY_FILE,
@@ -81,7 +82,8 @@ const clientTransport = (s: ClusterState, slot: Slot): EtcdTlsFiles =>
 const peerTransport = (s: ClusterState, { member }: Slot): Pick<EtcdConfig, 'peerTls' | 'trustsAnyPeer'> => {
   const unchecked = skippedPeerChecks(s);
   if (unchecked === 'everything') return { peerTls: transport(PEER_TLS_MOUNT, undefined), trustsAnyPeer: true };
-  const peerTls = transport(PEER_TLS_MOUNT, PEER_CA_FILE);
+  const hasExclusiveCA = member.spec.tls?.peer?.secretName === generatedPeerSecretName(s.observed.cluster);
+  const peerTls = { ...transport(PEER_TLS_MOUNT, PEER_CA_FILE), hasExclusiveCA };
   if (unchecked === 'name' || !supportsAllowedHostnames(member.spec.version)) return { peerTls };
   return { peerTls: { ...peerTls, allowedName: peersName(s.observed.cluster, s.observed.namespace) } };
 };

@@ -15,6 +15,7 @@ import { previousVolumeNames } from '../bootstrap/previous-volumes.ts';
 import { buildConditions, type ConditionValue, truncateMessage } from '../cluster/conditions.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 import { type ClusterState, isLeader } from '../cluster/state.ts';
+import { volumesUsePeerTls } from '../members/peer-protocol.ts';
 import type { Decision } from '../plan.ts';
 import { rolloutRecords } from '../rollout/record.ts';
 import { isPreparedFor, runningVersions } from '../rollout/restarts.ts';
@@ -86,6 +87,7 @@ const buildStatus = (decision: Decision, quorum: ObservedQuorum): EtcdQuorumStat
     voters: listMemberNames(s, false) ?? before.voters,
     learners: listMemberNames(s, true) ?? before.learners,
     missingMembers: missing.length === 0 ? undefined : [...missing],
+    volumesUsePeerTLS: volumesUsePeerTls(s),
     previousVolumes: previousVolumeNames(s, [step, ...holds]),
     takingOver: currentRecord(s),
     ...rolloutRecords(s),

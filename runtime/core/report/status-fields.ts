@@ -50,6 +50,7 @@ const FIELDS = {
   previousVolumes: ESSENTIAL,
   snapshots: ESSENTIAL,
   survivors: ESSENTIAL,
+  volumesUsePeerTLS: ESSENTIAL,
 
   certificateSecrets: DETAIL,
   certificatesExpireAt: DETAIL,

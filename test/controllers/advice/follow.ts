@@ -125,9 +125,8 @@ export const follow = async (id: Fix, given: Case, kind: Kind): Promise<void> =>
     else if (cause !== undefined) patch(cause);
 
     const before = await explainUntil(cluster, (now) => reports(now, reason) && now.actions.some((a) => a.id === id));
-    // This kind of cluster always has these two suggestions.
-    const isStanding = (fix: string) =>
-      reason !== 'PasswordsInPlaintext' && /^(protectPeers|encryptClients)$/.test(fix) && fix !== id;
+    // This kind of cluster always has this suggestion.
+    const isStanding = (fix: string) => reason !== 'PasswordsInPlaintext' && fix === 'encryptClients' && fix !== id;
     const fixes = before.actions.map((action) => action.id).filter((fix) => fix !== 'inspect' && !isStanding(fix));
     assert.deepEqual([...new Set(fixes)], offers, JSON.stringify(before.actions, null, 1));
     const action = before.actions.find((candidate) => candidate.id === id) ?? assert.fail();

@@ -69,7 +69,7 @@ const PLAINTEXT = {
   when: 'passwords are sent in plaintext',
   on: PASSWORDS,
   reason: 'PasswordsInPlaintext',
-  offers: ['protectPeers', 'encryptClients'],
+  offers: ['encryptClients'],
 } as const;
 
 const RUNBOOKS = { by: 'test/acceptance/runbooks.test.ts' };
@@ -225,15 +225,6 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
     },
   ],
 
-  protectPeers: [
-    { ...PLAINTEXT, helps: (cluster) => cluster.isSettled() && cluster.harness.quorum?.spec.tls?.peer !== undefined },
-    {
-      when: 'only the clients use TLS',
-      on: SINGLE,
-      with: { auth: { enabled: true }, tls: { client: { serverSecretRef: { name: 'server' } } } },
-      reason: 'PeersUnprotected',
-    },
-  ],
   encryptClients: [{ ...PLAINTEXT, edit: { tls: { managed: true } } }],
   restoreTls: { by: 'test/controllers/members/reverts.ts' },
   keepAuth: [{ ...AUTH_REMOVED, on: THREE_MEMBERS, edit: { auth: { enabled: true } } }],
