@@ -1,30 +1,28 @@
 /**
- * Upgrades the operator from earlier releases while clients write to ten clusters: once with kubectl, and once with
- * Helm followed by a rollback.
+ * Upgrades the operator from the previous release as the changelog says, while clients write to ten clusters, and then
+ * rolls it back. Two more clusters are paused and deleted during the upgrade.
  */
 
 import assert from 'node:assert/strict';
-import { after, type TestContext, test } from 'node:test';
+import { after, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { EtcdQuorumSpec } from '../../api/generated/etcdquorum.gen.ts';
-import { ANNOTATIONS, LABELS } from '../../api/names.ts';
-import { secondsSince } from '../../scripts/lib/progress.ts';
-import { installOperator } from '../cluster/install.ts';
+import { generatedPeerSecretName, LABELS, networkPolicyName } from '../../api/names.ts';
+import type { InstallationCheck } from '../../kubectl/commands/check/model.ts';
 import { down } from '../cluster/lifecycle.ts';
-import { condition, edit, getCluster, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
+import { condition, edit, etcdCluster, getCluster, podsOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { allKinds, onSameCluster, type TestNamespace } from '../e2e/namespace.ts';
+import { createCa, serverIdentity, tlsSecret } from '../e2e/own-secrets.ts';
 import { readClientTls, type SecureTraffic, secureTraffic } from '../e2e/secure-traffic.ts';
+import { openTerminal, type Terminal } from './plugin/terminal.ts';
 import {
-  CHART_RELEASES,
-  FIRST_RELEASE,
   freshCluster,
   helm,
   installChart,
-  installFirstRelease,
   onlyLocal,
   publishEarlierRelease,
   publishThisCommit,
+  RELEASE_BEFORE,
   runningImages,
   timeout,
 } from './releases.ts';
@@ -32,32 +30,13 @@ import { createTenClusters } from './ten-clusters.ts';
 
 /** Long enough for the new controller to start a rollout, if it were going to. */
 const OBSERVATION_MS = 30_000;
-const COMPOSED =
-  'etcdquorums,etcdmembers,etcdcertificatesets,etcdsnapshotschedules,certificates,services,configmaps,networkpolicies';
-/** Earlier releases lack these annotations, which only the function reads. */
-const ADDED_ANNOTATIONS = [ANNOTATIONS.rendering, ANNOTATIONS.destinationHash];
-
-type Composed = { kind: string; metadata: Record<string, unknown>; spec?: unknown; data?: unknown };
-
-/** The resources that the function has composed. The generation also reveals a change that was reverted. */
-async function listComposedResources(ns: TestNamespace): Promise<unknown[]> {
-  const text = await ns.kubectl(['get', COMPOSED, '-l', 'crossplane.io/composite', '-o', 'json']);
-  return (JSON.parse(text) as { items: Composed[] }).items.map(({ kind, metadata, spec, data }) => {
-    const { name, uid, generation } = metadata;
-    // Earlier releases lack this label, which only an admission policy reads.
-    const { [LABELS.generated]: _generated, ...labels } = metadata.labels as Record<string, string>;
-    const annotations = { ...(metadata.annotations as Record<string, string>) };
-    for (const added of ADDED_ANNOTATIONS) delete annotations[added];
-    if (kind !== 'EtcdQuorum') return { kind, name, uid, generation, labels, annotations, spec, data };
-    // Earlier releases lack this field, which concerns only EtcdUsers. Adding it also raises the generation.
-    delete (spec as EtcdQuorumSpec).tls?.client?.userCertificates;
-    return { kind, name, uid, labels, annotations, spec };
-  });
-}
+/** These protect their clients but not their peers. */
+const RESTARTING = ['own-secrets', 'passwords'];
+const STOPPED = ['deleted', 'paused'];
 
 /** Changes whenever a member restarts, because it then gets a new Pod or a new container. */
-const listMemberContainers = async (ns: TestNamespace): Promise<string[]> =>
-  (await ns.list(allKinds.pods, LABELS.member)).map(({ metadata, status }) => {
+const listMemberContainers = async (ns: TestNamespace, names: readonly string[]): Promise<string[]> =>
+  (await ns.list(allKinds.pods, `${LABELS.member},${LABELS.cluster} in (${names})`)).map(({ metadata, status }) => {
     const { containerID, restartCount } = status?.containerStatuses?.[0] ?? {};
     return `${metadata.name} ${metadata.uid} ${containerID} ${restartCount} ${status?.phase}`;
   });
@@ -74,7 +53,6 @@ async function forceRender(ns: TestNamespace, names: readonly string[]): Promise
     await ns.kubectl(['annotate', 'etcdclusters', '--all', `crossplane.io/paused${suffix}`]);
     for (const name of names) await condition(() => getCluster(ns, name), 'Synced', { status }, timeout);
   }
-  for (const name of names) await ready(ns, name, timeout);
 }
 
 async function startWriter(ns: TestNamespace, name: string): Promise<SecureTraffic> {
@@ -89,38 +67,104 @@ async function startWriter(ns: TestNamespace, name: string): Promise<SecureTraff
   });
 }
 
-type Changes = Readonly<Record<string, () => Promise<unknown>>>;
+const withServerCertificate = (name: string) => etcdCluster(name, { tls: { client: { serverSecretRef: { name } } } });
 
-/**
- * Applies each change to the operator while clients write, and asserts that the member containers and the result of the
- * last argument stay the same.
- */
-async function assertNoDisruption(
-  { ns, t }: { readonly ns: TestNamespace; readonly t: TestContext },
-  names: readonly string[],
-  changes: Changes,
-  captureObjects: () => Promise<unknown>,
-): Promise<void> {
-  let images = await runningImages(ns);
-  const state = async () => ({ objects: await captureObjects(), containers: await listMemberContainers(ns) });
-  const before = await state();
-  assert.deepEqual([names.length, before.containers.length], [10, 16]);
+/** Leaves volumes with one key, whose members have never used peer TLS. */
+async function createStoppedClusters(ns: TestNamespace, terminal: Terminal): Promise<void> {
+  const ca = createCa('stopped');
+  for (const name of STOPPED) {
+    const secret = tlsSecret(name, serverIdentity(ca, { cluster: name, namespace: ns.namespace }), ca.certificate);
+    await ns.apply(secret, withServerCertificate(name));
+  }
+  for (const name of STOPPED) {
+    await ready(ns, name, timeout);
+    await terminal.type(`kubectl etcd ctl ${name} --write -- put key before`, /OK/);
+  }
+  await edit(ns, 'paused', { replicas: 0 });
+  await ns.kubectl(['delete', 'etcdcluster', 'deleted']);
+  await eventually(
+    'they have stopped',
+    async () => assert.deepEqual(await listMemberContainers(ns, STOPPED), []),
+    timeout,
+  );
+}
+
+const untilPeersUseTls = async (ns: TestNamespace, name: string): Promise<void> => {
+  const hasSwitched = async (): Promise<void> => {
+    const pods = await podsOf(ns, name);
+    assert.equal(pods.length, 3);
+    for (const pod of pods) assert.match(JSON.stringify(pod.metadata.annotations), /peer-transport-security/);
+  };
+  await eventually(`${name} uses peer TLS`, hasSwitched, timeout);
+  await ready(ns, name, timeout);
+  assert.ok(await ns.get(allKinds.secrets, generatedPeerSecretName(name)));
+};
+
+after(() => (onlyLocal.skip === false ? down() : undefined));
+
+test(`upgrading from ${RELEASE_BEFORE} and rolling back loses no write and no client`, onlyLocal, async (t) => {
+  const ns = await freshCluster('cert-manager', 's3');
+  const [older, newer] = [await publishEarlierRelease(RELEASE_BEFORE), await publishThisCommit()];
+  await installChart(ns.cluster, older);
+  const olderImages = await runningImages(ns);
+  const terminal = await openTerminal(ns, t);
+  const names = await createTenClusters(ns);
+  await createStoppedClusters(ns, terminal);
+
+  await onSameCluster({ ns, t }, 'kubectl etcd check names what will change, and its edits are accepted', async () => {
+    const { output } = await terminal.run('kubectl etcd check -o json');
+    const checks = (JSON.parse(output) as InstallationCheck).groups.flatMap((group) => group.checks);
+    const namedBy = (check: string): string[] =>
+      checks.filter(({ name }) => name === check).map(({ says }) => /^default\/(\S+)/.exec(says)?.[1] ?? says);
+    assert.deepEqual(namedBy('restart'), [...RESTARTING, 'paused']);
+    assert.deepEqual(
+      namedBy('network'),
+      'backed-up in-memory older own-secrets paused plain restored tuned'.split(' '),
+    );
+    for (const { says, todo = '' } of checks)
+      if (/^default\/(plain|passwords) /.test(says))
+        await terminal.type(todo.slice(todo.indexOf('kubectl')), /patched/);
+    for (const name of ['plain', 'passwords']) await ready(ns, name, timeout);
+  });
+
   await using open = new AsyncDisposableStack();
   const writers = new Map<string, SecureTraffic>();
   for (const name of names) writers.set(name, open.use(await startWriter(ns, name)));
 
-  for (const [what, change] of Object.entries(changes)) {
-    await onSameCluster({ ns, t }, `the ${what} restarts no member`, async (own) => {
-      const [started, previous] = [performance.now(), images];
-      await change();
-      images = await runningImages(ns);
-      own.diagnostic(`after ${secondsSince(started)}: ${images.join(', ')}`);
-      assert.ok(images.every((image) => !previous.includes(image)));
-      await forceRender(ns, names);
-      await pause(OBSERVATION_MS);
-      assert.deepEqual(await state(), before);
-    });
-  }
+  await onSameCluster({ ns, t }, 'the upgrade restarts only those clusters', async () => {
+    const others = names.filter((name) => !RESTARTING.includes(name));
+    const before = await listMemberContainers(ns, others);
+    await installChart(ns.cluster, newer);
+    assert.ok((await runningImages(ns)).every((image) => !olderImages.includes(image)));
+    await forceRender(ns, names);
+    for (const name of RESTARTING) await untilPeersUseTls(ns, name);
+    for (const name of others) await ready(ns, name, timeout);
+    assert.deepEqual(await listMemberContainers(ns, others), before);
+    const admitted = (name: string): Promise<string> =>
+      ns.kubectl(['get', 'networkpolicy', networkPolicyName(name), '-o', 'jsonpath={.spec.ingress}']);
+    assert.notEqual(await admitted('plain'), await admitted('older'));
+    await terminal.type('kubectl etcd check | grep -c "default/.* after the upgrade"', /^0$/m, 1);
+  });
+
+  await onSameCluster({ ns, t }, 'the paused and the deleted cluster come back with their data', async () => {
+    await edit(ns, 'paused', { replicas: 3 });
+    await ns.apply(withServerCertificate('deleted'));
+    for (const name of STOPPED) {
+      await untilPeersUseTls(ns, name);
+      await terminal.type(`kubectl etcd ctl ${name} -- get key`, /before/);
+    }
+  });
+
+  await onSameCluster({ ns, t }, 'the rollback restarts no member', async () => {
+    const before = await listMemberContainers(ns, names);
+    await helm(ns.cluster, 'rollback', 'etcd-operator');
+    assert.deepEqual(await runningImages(ns), olderImages);
+    await forceRender(ns, names);
+    await pause(OBSERVATION_MS);
+    assert.deepEqual(await listMemberContainers(ns, names), before);
+    t.diagnostic(await ns.kubectl(['get', 'etcdclusters']));
+  });
+
   for (const [name, writer] of writers) {
     const { acknowledged, failed, lost, longestGapMs, lastError } = await writer.stop();
     t.diagnostic(
@@ -128,46 +172,4 @@ async function assertNoDisruption(
     );
     assert.deepEqual({ failed, lost }, { failed: 0, lost: [] }, `${name}: ${lastError}`);
   }
-}
-
-after(() => (onlyLocal.skip === false ? down() : undefined));
-
-test(`upgrading from ${FIRST_RELEASE} with kubectl does not disrupt ten clusters`, onlyLocal, async (t) => {
-  const ns = await freshCluster('cert-manager', 's3');
-  await installFirstRelease(ns.cluster);
-  await runningImages(ns);
-  const names = await createTenClusters(ns, { hasNetworkPolicy: false });
-  const volumes = async (): Promise<string[]> => uidsOf(await ns.list(allKinds.persistentvolumeclaims));
-  await assertNoDisruption({ ns, t }, names, { upgrade: () => installOperator(ns.cluster) }, volumes);
-
-  await onSameCluster({ ns, t }, 'a scale-up keeps the old template, and a requested restart replaces it', async () => {
-    const probes = async (): Promise<unknown[]> =>
-      (await podsOf(ns, 'older')).map(({ spec }) => spec?.containers[0]?.livenessProbe?.httpGet?.path);
-    const [first = ''] = uidsOf(await podsOf(ns, 'older'));
-    await edit(ns, 'older', { replicas: 3 });
-    await ready(ns, 'older', timeout);
-    assert.ok(uidsOf(await podsOf(ns, 'older')).includes(first));
-    assert.deepEqual(await probes(), Array(3).fill('/livez'));
-
-    await ns.kubectl(['annotate', 'etcdcluster', 'older', `${ANNOTATIONS.restartedAt}=now`]);
-    const newest = Array(3).fill('/livez?exclude=serializable_read');
-    await eventually('every member has restarted', async () => assert.deepEqual(await probes(), newest), timeout);
-    await ready(ns, 'older', timeout);
-  });
 });
-
-for (const commit of CHART_RELEASES)
-  test(`upgrading from ${commit} with Helm and rolling back does not disrupt ten clusters`, onlyLocal, async (t) => {
-    const ns = await freshCluster('cert-manager', 's3');
-    const [older, newer] = [await publishEarlierRelease(commit), await publishThisCommit()];
-    await installChart(ns.cluster, older);
-    await runningImages(ns);
-    const names = await createTenClusters(ns);
-    await forceRender(ns, names);
-    assert.ok((await listComposedResources(ns)).length > 5 * names.length);
-    const changes = {
-      upgrade: () => installChart(ns.cluster, newer),
-      rollback: () => helm(ns.cluster, 'rollback', 'etcd-operator'),
-    };
-    await assertNoDisruption({ ns, t }, names, changes, () => listComposedResources(ns));
-  });

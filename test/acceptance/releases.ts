@@ -3,7 +3,6 @@
  * as users do.
  */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run, succeeds } from '../../scripts/lib/command.ts';
@@ -20,11 +19,8 @@ import { down, up } from '../cluster/lifecycle.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { allKinds, reconnect, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
 
-export const RELEASE_BEFORE = '6aaa7b0c';
-/** The commits of the releases that have a Helm chart. Add each new one (docs/design/packaging.md#upgrade-tests). */
-export const CHART_RELEASES = ['2a6264e', 'cf96cb24', 'e10f4c68', RELEASE_BEFORE];
-/** This release has no Helm chart, and its members use the oldest Pod template. */
-export const FIRST_RELEASE = 'eefc313';
+/** The commit of the latest release. */
+export const RELEASE_BEFORE = 'ef69681e';
 
 const prefix = `${registryAddress}/etcd-operator`;
 /** Contains `dist/` as written by `npm run release`, but only for the host architecture and without the plugin. */
@@ -81,11 +77,7 @@ export async function checkOutRelease(commit: string): Promise<string> {
 async function publishRelease(commit: string): Promise<Published> {
   const directory = await checkOutRelease(commit);
   // The old release's `npm run build` would recompile the Crossplane CLI and overwrite the cached one.
-  // Releases up to 2a6264e keep the build script in deploy/.
-  const script = ['scripts/release/build.ts', 'deploy/build.ts']
-    .map((path) => join(directory, path))
-    .find((path) => existsSync(path));
-  if (script === undefined) throw new Error(`Release ${commit} has no build script`);
+  const script = join(directory, 'scripts/release/build.ts');
   const build = (await import(script)) as typeof import('../../scripts/release/build.ts');
   const options = { prefix, tag: commit };
   for (const image of [await build.buildRuntime(options), await build.buildFunctionPackage(crossplane, options)]) {
@@ -102,16 +94,6 @@ async function publishRelease(commit: string): Promise<Published> {
 export async function publishEarlierRelease(commit: string): Promise<string[]> {
   const { directory, runtime, functionPackage } = await publishRelease(commit);
   return [join(directory, 'deploy/chart'), '--set', `runtime.image=${runtime},function.package=${functionPackage}`];
-}
-
-/** Installs the first release with `kubectl apply` and waits until the API server accepts EtcdClusters. */
-export async function installFirstRelease(cluster: Cluster): Promise<void> {
-  const { directory, runtime, functionPackage } = await publishRelease(FIRST_RELEASE);
-  const input = (await cluster.kubectl(['kustomize', join(directory, 'deploy')]))
-    .replace(new RegExp(`\\S+/${runtimeName}:v\\S+`, 'g'), runtime)
-    .replace(new RegExp(`\\S+/${functionName}:v\\S+`, 'g'), functionPackage);
-  await cluster.kubectl(['apply', '--server-side', '-f', '-'], { input });
-  await cluster.kubectl(['wait', 'xrd', '--all', '--for=condition=Established', '--timeout=5m'], timeout);
 }
 
 export const helm = (cluster: Cluster, ...args: string[]): Promise<string> =>

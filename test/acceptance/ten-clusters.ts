@@ -8,7 +8,7 @@ import { put } from '../e2e/client.ts';
 import { etcdCluster, getCluster, inMemory, OLDER_VERSION, podsOf, ready } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { reachable } from '../e2e/identity.ts';
-import { issuedBy, issuers } from '../e2e/issuers.ts';
+import { issuers } from '../e2e/issuers.ts';
 import { allKinds, type TestNamespace } from '../e2e/namespace.ts';
 import { createCa, serverIdentity, tlsSecret } from '../e2e/own-secrets.ts';
 import { timeout } from './releases.ts';
@@ -27,19 +27,19 @@ const password = {
 const networkPolicy = { clients: [{ podSelector: { matchLabels: { app: 'shop' } } }] };
 
 /** Most have a single member because they all share one machine. */
-const clusterManifests = ({ location }: Bucket, hasNetworkPolicy: boolean): EtcdCluster[] => [
+const clusterManifests = ({ location }: Bucket): EtcdCluster[] => [
   etcdCluster('plain'),
   etcdCluster('in-memory', { storage: inMemory }),
-  etcdCluster('mutual-tls', { tls: issuedBy('clients', 'peers') }),
+  etcdCluster('managed', { tls: { managed: true } }),
   etcdCluster('older', { replicas: 1, version: OLDER_VERSION }),
-  etcdCluster('own-secrets', { replicas: 1, tls: { client: { serverSecretRef: { name: 'own' } } } }),
+  etcdCluster('own-secrets', { tls: { client: { serverSecretRef: { name: 'own' } } } }),
   etcdCluster('passwords', {
     replicas: 1,
     tls: { client: { certManager: asRoot } },
     auth: { enabled: true, rootCredentialsSecretRef: { name: 'root' } },
   }),
   etcdCluster('backed-up', { replicas: 1, backup: { schedule: '0 3 * * *', destination: { s3: location } } }),
-  etcdCluster('guarded', { replicas: 1, ...(hasNetworkPolicy ? { networkPolicy } : {}) }),
+  etcdCluster('guarded', { replicas: 1, networkPolicy }),
   etcdCluster('tuned', {
     replicas: 1,
     options: { autoCompactionMode: 'periodic', autoCompactionRetention: '1h', snapshotCount: 5_000 },
@@ -55,7 +55,6 @@ async function restoredClusterManifest(ns: TestNamespace, { location, keyOf }: B
     metadata: { name: 'source' },
     spec: { clusterRef: { name: 'plain' }, destination: { s3: location } },
   };
-  // The first release cannot restore the snapshot of a cluster that was never written to.
   const [member] = reachable(await podsOf(ns, 'plain'));
   assert.ok(member);
   await put(ns, member, 'first', 'key');
@@ -68,19 +67,12 @@ async function restoredClusterManifest(ns: TestNamespace, { location, keyOf }: B
   return etcdCluster('restored', { replicas: 1, bootstrap: { restore: { source: { s3: { ...location, key } } } } });
 }
 
-/** Creates the clusters and returns their names once all are ready. The first release has no `spec.networkPolicy`. */
-export async function createTenClusters(ns: TestNamespace, { hasNetworkPolicy = true } = {}): Promise<string[]> {
+/** Creates the clusters and returns their names once all are ready. */
+export async function createTenClusters(ns: TestNamespace): Promise<string[]> {
   const bucket = await ensureBucket(ns.cluster, 'upgrade');
   const ca = createCa('own');
   const own = tlsSecret('own', serverIdentity(ca, { cluster: 'own-secrets', namespace: ns.namespace }), ca.certificate);
-  await ns.apply(
-    bucket.secret('s3'),
-    own,
-    password,
-    ...issuers('clients'),
-    ...issuers('peers'),
-    ...clusterManifests(bucket, hasNetworkPolicy),
-  );
+  await ns.apply(bucket.secret('s3'), own, password, ...issuers('clients'), ...clusterManifests(bucket));
   await ready(ns, 'plain', timeout);
   await ns.apply(await restoredClusterManifest(ns, bucket));
   const names = (await ns.list(allKinds.etcdclusters)).map(({ metadata }) => metadata.name);

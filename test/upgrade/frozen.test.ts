@@ -1,5 +1,5 @@
 /**
- * Upgrading the operator restarts no member. Each `.jsonl` file here has clusters as one release rendered and hashed them. If a test
+ * Upgrading the operator restarts only the members that the changelog names. Each `.jsonl` file here has clusters as one release rendered and hashed them. If a test
  * fails, the change would restart running clusters: put it behind a new `NEWEST_TEMPLATE` instead. Never edit these files.
  */
 import assert from 'node:assert/strict';
@@ -29,7 +29,7 @@ const hashed = ({ spec: { template, options, version, tls } }: EtcdMember): obje
 const restartHashes = (objects: Composed): string[] => membersIn(objects).map(({ spec }) => restartHash(spec));
 
 test('the frozen releases exist', () => {
-  for (const commit of ['eefc313', '2a6264e', 'cf96cb2', 'e10f4c6', '6aaa7b0'])
+  for (const commit of ['eefc313', '2a6264e', 'cf96cb2', 'e10f4c6', '6aaa7b0', 'ef69681'])
     assert.ok(files.includes(`${commit}.jsonl`), commit);
 });
 
@@ -50,6 +50,14 @@ for (const file of files) {
         for (const observed of [running(objects), upgraded]) {
           assert.deepEqual(restartHashes(render(labelled, observed)), restartHashes(objects), 'after a new label');
         }
+
+        // The switch to peer TLS waits until the controller has seen all members serve.
+        const served = membersIn(render(cluster, running(objects, { servedSettings: {} as never })));
+        const peer = name === 'server certificate only' ? { secretName: 'demo-generated-peer' } : undefined;
+        assert.deepEqual(
+          served.map(({ spec }) => spec.tls?.peer),
+          membersIn(objects).map(({ spec }) => peer ?? spec.tls?.peer),
+        );
       });
     }
   });

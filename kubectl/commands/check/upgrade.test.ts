@@ -1,15 +1,17 @@
 /** The upgrade checks, on clusters that the function and the controller have built. */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { OPEN_NETWORK_POLICY } from '../../../api/network-access.ts';
 import { CLUSTER, createHarness, type Harness, NAMESPACE } from '../../../test/controllers/harness.ts';
 import { authOn, setRootPassword } from '../../../test/controllers/security/auth-scenarios.ts';
 import { fullTls, putCertificates } from '../../../test/controllers/security/tls-secrets.ts';
+import { type Frozen, membersIn } from '../../../test/upgrade/pipeline.ts';
 import { forbidding } from '../user.fixture.ts';
 import { networkPolicies, readClusters } from './read-installation.ts';
 import type { Check } from './result.ts';
-import { upgradeChecks } from './upgrade.ts';
+import { type InstalledCluster, upgradeChecks } from './upgrade.ts';
 
 const checksFor = async ({ server: { kube } }: Pick<Harness, 'server'>): Promise<Check[]> =>
   upgradeChecks(await readClusters({ kube, signal: new AbortController().signal, deadlineMs: undefined }));
@@ -80,4 +82,56 @@ describe('kubectl etcd check before an upgrade', () => {
         ]);
       }
     }));
+});
+
+describe('kubectl etcd check on the objects of the previous release', () => {
+  const frozen = readFileSync(new URL('../../../test/upgrade/ef69681.jsonl', import.meta.url), 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as Frozen);
+
+  const checksOf = (which: string, change: (cluster: InstalledCluster) => void = () => undefined): string[] => {
+    const { objects } = structuredClone(frozen.find(({ name }) => name === which)) ?? assert.fail(which);
+    const quorum = objects.quorum ?? assert.fail();
+    const cluster = { name: 'demo', namespace: 'a', quorum, members: membersIn(objects), networkPolicies: [] };
+    change(cluster);
+    return upgradeChecks({ known: true, value: [cluster] })
+      .filter(({ name }) => name !== 'network')
+      .map(({ says, todo = '' }) => `${says}; ${todo}`);
+  };
+
+  it('names only the cluster whose peers are less protected than its clients', () => {
+    const named = frozen.filter(({ name }) => checksOf(name).length > 0).map(({ name }) => name);
+    assert.deepEqual(named, ['server certificate only']);
+  });
+
+  for (const [spec, expected] of [
+    [{ replicas: 3 }, /after the upgrade, so that they use TLS among themselves; $/],
+    [{ replicas: 0 }, /once it has resumed/],
+    [{ replicas: 1 }, /is unavailable meanwhile; .*"replicas":3/],
+    [{ replicas: 1, medium: 'Memory' }, /is Stalled until it has three; .*"replicas":3/],
+  ] as const) {
+    it(`says what the restart means with ${JSON.stringify(spec)}`, () =>
+      assert.match(
+        checksOf('server certificate only', ({ quorum }) => Object.assign(quorum.spec, spec)).join(),
+        expected,
+      ));
+  }
+
+  it('names a cluster whose affinity has replaced the default one', () => {
+    const checks = checksOf('no storage size', ({ members }) => {
+      for (const { spec } of members) spec.template.spec.affinity = { nodeAffinity: {} };
+    });
+    assert.match(checks.join(), /prefer separate nodes/);
+  });
+
+  it('names a cluster whose members share a node, unless it has decided about rebalancing', () => {
+    const sharing = (rebalance?: boolean): string[] =>
+      checksOf('no storage size', ({ quorum }) => {
+        Object.assign(quorum.spec, { rebalance });
+        Object.assign(quorum, { status: { conditions: [{ type: 'PlacementHealthy', status: 'False' }] } });
+      });
+    assert.match(sharing().join(), /a member moves .*"rebalance":false/);
+    assert.deepEqual([sharing(false), sharing(true)], [[], []]);
+  });
 });
