@@ -1,8 +1,8 @@
 # Builds the images with Docker. "npm run build" builds the same images without Docker.
 #
-#   docker build -f deploy/Dockerfile --target runtime  -t ghcr.io/etcd-operator/etcd-operator-runtime:v1.0.0-rc.2 .
-#   docker build -f deploy/Dockerfile --target function -t function-etcd-image:v1.0.0-rc.2 .
-#   crossplane xpkg build --package-root functions/package --embed-runtime-image function-etcd-image:v1.0.0-rc.2 \
+#   docker build -f deploy/Dockerfile --target runtime  -t ghcr.io/etcd-operator/etcd-operator-runtime:v1.0.0-rc.3 .
+#   docker build -f deploy/Dockerfile --target function -t function-etcd-image:v1.0.0-rc.3 .
+#   crossplane xpkg build --package-root functions/package --embed-runtime-image function-etcd-image:v1.0.0-rc.3 \
 #     --package-file function-etcd.xpkg
 FROM node:24-bookworm-slim AS build
 WORKDIR /source

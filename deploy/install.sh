@@ -10,7 +10,7 @@
 # CERT_MANAGER_CHART=none neither checks nor installs cert-manager.
 set -eu
 
-version=1.0.0-rc.2
+version=1.0.0-rc.3
 crossplane_version=2.4.0
 cert_manager_version=v1.20.2
 : "${OPERATOR_CHART:=oci://ghcr.io/etcd-operator/etcd-operator}"

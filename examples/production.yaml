@@ -10,8 +10,7 @@ spec:
   tls: {managed: true} # mutual TLS for clients and peers, from CAs of this cluster's own
   auth: {enabled: true} # with a generated root password
   defragmentation: {schedule: "0 4 * * *"}
-  rebalance: true # moves members apart if they had to share a node or zone
-  networkPolicy: {} # admits clients from this namespace only
+  networkPolicy: {} # even clients with credentials have to be in this namespace
   backup:
     continuous: {}
     ifExists: Restore # after a disaster, applying this file brings the data back

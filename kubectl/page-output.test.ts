@@ -97,7 +97,7 @@ const drillExample = async (): Promise<string> => {
       kind: 'Drill',
       passed: true,
       platform: {
-        plugin: 'v1.0.0-rc.2',
+        plugin: 'v1.0.0-rc.3',
         etcd: '3.6.16',
         tls: true,
         kubernetes: 'v1.35.4',

@@ -50,8 +50,8 @@ etcdRepository: ""
 # domain.
 clusterDomain: ""
 
-# Mode of the "baseline" EtcdPolicy, which flags specs that could harm other tenants. Audit warns, Enforce rejects, and
-# None installs no policy.
+# Mode of the "baseline" EtcdPolicy, which flags specs that could harm other tenants. Enforce rejects them. Audit warns,
+# but rejects a custom image or ServiceAccount from users who cannot create Pods. None installs no policy.
 baseline: Audit
 
 # Allows Pods without bucket credentials to use their node's cloud identity. Every tenant can then read whatever the

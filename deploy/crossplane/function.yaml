@@ -6,6 +6,6 @@ metadata:
   labels:
     app.kubernetes.io/part-of: etcd-operator
 spec:
-  package: ghcr.io/etcd-operator/function-etcd:v1.0.0-rc.2
+  package: ghcr.io/etcd-operator/function-etcd:v1.0.0-rc.3
   runtimeConfigRef:
     name: function-etcd

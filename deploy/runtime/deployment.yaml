@@ -37,7 +37,7 @@ spec:
               app.kubernetes.io/name: etcd-operator-runtime
       containers:
         - name: runtime
-          image: ghcr.io/etcd-operator/etcd-operator-runtime:v1.0.0-rc.2
+          image: ghcr.io/etcd-operator/etcd-operator-runtime:v1.0.0-rc.3
           imagePullPolicy: IfNotPresent
           env:
             # The replica's identity in the leader election Lease.

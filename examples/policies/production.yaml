@@ -14,7 +14,6 @@ spec:
     resources: {requests: {cpu: 250m, memory: 1Gi}}
     tls: {managed: true}
     auth: {enabled: true}
-    options: {autoCompactionRetention: 1h}
     defragmentation: {schedule: "0 4 * * *"}
     networkPolicy: {}
     backup:

@@ -9,7 +9,7 @@ const { GITHUB_SERVER_URL = 'https://github.com', GITHUB_REPOSITORY = 'etcd-oper
 /** The project's URL, which also hosts the release files. In a workflow, it is the repository that runs it. */
 export const project = `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}`;
 
-/** Tag of this release. Other builds add a digest of their content: `v1.0.0-rc.2-3f2a91c04b7d`. */
+/** Tag of this release. Other builds add a digest of their content: `v1.0.0-rc.3-3f2a91c04b7d`. */
 export const release = `v${manifest.version}`;
 
 export const runtimeName = 'etcd-operator-runtime';

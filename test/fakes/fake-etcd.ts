@@ -156,6 +156,8 @@ export type FakeEtcd = {
    * in use, as real etcd does while it rejects writes, until a snapshot forces a commit or it is defragmented.
    */
   fragment(disk: string, bytes: bigint, options?: { readonly counted: boolean }): void;
+  /** Makes the database larger by this much, as current values do. */
+  fill(disk: string, bytes: bigint): void;
   enableAuth(clientURL: string, users: Readonly<Record<string, string>>): void;
   disableAuth(clientURL: string): void;
   /** The root password, if authentication is enabled. */
@@ -207,6 +209,8 @@ type Data = {
   largestSize?: bigint;
   /** The unused bytes that the member still reports as in use. */
   uncounted?: bigint;
+  /** The size of keys that the fake does not store. */
+  filled?: bigint;
   /** The last index of the Raft snapshot that the member was initialized from. */
   snapshotIndex?: bigint;
 };
@@ -766,7 +770,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
   const buildStatus = (process: Process & { data: Data }): EtcdMemberStatus => {
     const { cluster, memberId, applied } = process.data;
     const leader = leaderSeenBy(process);
-    const size = sizeInUse(applied);
+    const size = sizeInUse(applied) + (process.data.filled ?? 0n);
     const { largestSize = 0n } = process.data;
     return {
       clusterId: cluster.id,
@@ -1423,6 +1427,9 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
         data.freePages += bytes;
         if (!counted) data.uncounted = (data.uncounted ?? 0n) + bytes;
       }
+    },
+    fill: (disk, bytes) => {
+      for (const data of disks.get(disk)?.values() ?? []) data.filled = bytes;
     },
     corrupt: (disk) => {
       for (const data of disks.get(disk)?.values() ?? []) data.corrupt = true;

@@ -5,6 +5,7 @@
  * Nothing runs in the background. `work` does whatever is due on the clock, so the test controls what happens between
  * two steps.
  */
+import { matchesSelector } from '../../api/selectors.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type {
   ContainerStateWaiting,
@@ -353,6 +354,18 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     });
   };
 
+  /** The first of the nodes that the Pod's preferred anti-affinity likes best. */
+  const leastCrowded = ({ metadata, spec }: Stored<Pod>, candidates: readonly string[]): string | undefined => {
+    const terms = spec?.affinity?.podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
+    const avoided = pods().filter(
+      (other) =>
+        other.metadata.namespace === metadata.namespace &&
+        terms.some(({ podAffinityTerm }) => matchesSelector(other.metadata.labels ?? {}, podAffinityTerm.labelSelector ?? {})),
+    );
+    const crowd = (nodeName: string): number => avoided.filter((other) => other.spec?.nodeName === nodeName).length;
+    return candidates.toSorted((a, b) => crowd(a) - crowd(b))[0];
+  };
+
   const schedule = (pod: Stored<Pod>): void => {
     const { namespace, name, uid } = pod.metadata;
     const pvcName = claimName(pod);
@@ -386,7 +399,7 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       });
       return;
     }
-    const chosen = pin ?? usable[placed % usable.length];
+    const chosen = pin ?? leastCrowded(pod, [...usable, ...usable].slice(placed % usable.length));
     if (chosen === undefined) return;
     placed += 1;
     if (volume !== undefined && pin === undefined) bind(volume, chosen);

@@ -171,7 +171,7 @@ const growth: Operation<'expansion' | 'rollout'> = {
         (volume) => hasServed(volume) && !filled.has(volume.metadata.name),
       )) {
         filled.add(metadata.name);
-        harness.etcd.fragment(metadata.uid, BigInt(DATA_BYTES), { counted: false });
+        harness.etcd.fill(metadata.uid, BigInt(DATA_BYTES));
       }
     };
     fill();
