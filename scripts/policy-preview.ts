@@ -147,7 +147,7 @@ const running = (
   const quorum = objects[QUORUM_KEY] as EtcdQuorum | undefined;
   if (quorum === undefined) return objects;
   const policy = { given: quorum.spec.policy?.given ?? [], claim: accepted.spec };
-  const status = { phase: 'Running', clusterID: 'formed', version: quorum.spec.version };
+  const status = { phase: 'Running', clusterID: 'formed', version: quorum.spec.version, servedSettings: {} };
   return { ...objects, [QUORUM_KEY]: { ...joinWaves(quorum, policies), spec: { ...quorum.spec, policy }, status } };
 };
 

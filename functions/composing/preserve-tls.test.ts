@@ -44,7 +44,6 @@ const CLIENT: Readonly<Record<string, Tls['client']>> = {
   },
 };
 const PEER: Readonly<Record<string, Tls['peer']>> = {
-  off: undefined,
   'from a Secret': { secretRef: { name: 'among-us' } },
   issued: { certManager: { issuerRef: { name: 'members', kind: 'ClusterIssuer' }, ...lifetime } },
   'issued externally': { certManager: { issuerRef: external, includeCommonName: true } },
@@ -88,38 +87,61 @@ const running = (objects: Observed): Observed => ({
 const acceptedCondition = (spec: object, options: Parameters<typeof buildRequest>[2]): Condition | undefined =>
   composeStatus(buildRequest('Status', spec, options)).conditions?.find(({ type }) => type === 'Accepted');
 
+const GENERATED = { source: 'Generated', secretName: 'demo-generated-peer' };
+const peerOf = ({ quorum }: Observed): unknown => asRecord(asRecord(asRecord(quorum).spec).tls).peer;
+
 describe('TLS in a running cluster', () => {
   for (const [clientMode, client] of Object.entries(CLIENT)) {
-    for (const [peerMode, peer] of Object.entries(PEER)) {
-      if (client === undefined && peer === undefined) continue;
-      test(`is kept when a policy removes it, and the rejection names the field (client ${clientMode}, peer ${peerMode})`, () => {
-        const tls = omitUndefined({ client, peer });
-        const observed = running(rendered({}, { effective: { tls } }));
-        const before = rendered({}, { observed, effective: { tls }, clusterID: ID });
-        assert.deepEqual(rendered({}, { observed, effective: {}, clusterID: ID }), before);
-        const condition = acceptedCondition({}, { observed, effective: {}, clusterID: ID });
-        assert.equal(condition?.reason, 'TlsRemovalRefused');
-        assert.equal(condition?.message?.includes('spec.tls.client'), client !== undefined);
-        assert.equal(condition?.message?.includes('spec.tls.peer'), peer !== undefined);
-        assert.equal(acceptedCondition({}, { observed, effective: { tls }, clusterID: ID })?.status, 'True');
-      });
-    }
+    if (client === undefined) continue;
+    test(`is kept for clients when a policy removes it, and the rejection names the field (${clientMode})`, () => {
+      const tls = { client };
+      const observed = running(rendered({}, { effective: { tls } }));
+      const before = rendered({}, { observed, effective: { tls }, clusterID: ID });
+      assert.deepEqual(rendered({}, { observed, effective: {}, clusterID: ID }), before);
+      const condition = acceptedCondition({}, { observed, effective: {}, clusterID: ID });
+      assert.equal(condition?.reason, 'TlsRemovalRefused');
+      assert.match(condition?.message ?? '', /^spec\.tls\.client /);
+      assert.equal(acceptedCondition({}, { observed, effective: { tls }, clusterID: ID })?.status, 'True');
+    });
+  }
+
+  for (const [peerMode, peer] of Object.entries(PEER)) {
+    test(`continues for peers with a generated certificate when the spec no longer names one (${peerMode})`, () => {
+      const observed = running(rendered({ tls: { peer } }, {}));
+      assert.deepEqual(peerOf(rendered({}, { observed, clusterID: ID })), GENERATED);
+      assert.equal(acceptedCondition({}, { observed, clusterID: ID })?.status, 'True');
+    });
   }
 
   test('is not enabled for peers until a paused cluster runs again, because members could not reach each other', () => {
     const observed = running(rendered({}, {}));
-    const peerIn = (spec: object, phase: string): unknown => {
+    const peerIn = (spec: object, status: object): unknown => {
       const { quorum } = observed as { quorum: { status: object } };
-      const now = { ...observed, quorum: { ...quorum, status: { ...quorum.status, phase } } };
-      const { quorum: next } = rendered(
-        { tls: { peer: PEER['from a Secret'] }, ...spec },
-        { observed: now, clusterID: ID },
-      );
-      return asRecord(asRecord(asRecord(next).spec).tls).peer;
+      const now = { ...observed, quorum: { ...quorum, status: { ...quorum.status, servedSettings: {}, ...status } } };
+      return peerOf(rendered(spec, { observed: now, clusterID: ID }));
     };
-    assert.equal(peerIn({ replicas: 0 }, 'Running'), undefined);
-    for (const phase of ['Paused', 'Resuming', 'QuorumLost']) assert.equal(peerIn({}, phase), undefined);
-    assert.deepEqual(peerIn({}, 'Running'), { source: 'Secret', secretName: 'among-us' });
+    for (const [spec, expected] of [
+      [{ tls: { peer: PEER['from a Secret'] } }, { source: 'Secret', secretName: 'among-us' }],
+      [{ tls: { client: CLIENT['from a Secret'] } }, GENERATED],
+      [{ auth: { enabled: true, allowPlaintext: true } }, GENERATED],
+    ] as const) {
+      assert.equal(peerIn({ ...spec, replicas: 0 }, {}), undefined);
+      assert.equal(peerIn(spec, { servedSettings: undefined }), undefined);
+      for (const phase of ['Paused', 'Resuming', 'QuorumLost']) assert.equal(peerIn(spec, { phase }), undefined);
+      assert.deepEqual(peerIn(spec, {}), expected);
+    }
+  });
+
+  test('is generated for peers only once the old members of a takeover have left, which would not trust it', () => {
+    const spec = { tls: { client: CLIENT['from a Secret'] }, takeover: { service: 'old' } };
+    const observed = rendered(spec, {});
+    const peerWith = (oldMembers: readonly object[]): unknown => {
+      const status = { phase: 'Running', clusterID: ID, servedSettings: {}, takingOver: { oldMembers } };
+      return peerOf(
+        rendered(spec, { observed: { ...observed, quorum: { ...observed.quorum, status } }, clusterID: ID }),
+      );
+    };
+    assert.deepEqual([peerOf(observed), peerWith([{ id: 'a1' }]), peerWith([])], [undefined, undefined, GENERATED]);
   });
 
   test('can be replaced or made stricter, because clients can adapt', () => {
@@ -158,9 +180,9 @@ describe('TLS in a running cluster', () => {
   });
 
   test('keeps its Secret names if their issuer is not recorded', () => {
-    const { certificates: _, ...observed } = running(rendered({ tls: { peer: PEER.issued } }, {}));
+    const { certificates: _, ...observed } = running(rendered({ tls: { client: CLIENT.issued } }, {}));
     const { quorum } = rendered({}, { observed, clusterID: ID });
-    assert.partialDeepStrictEqual(asRecord(quorum).spec, { tls: { peer: { secretName: 'demo-peer-tls' } } });
+    assert.partialDeepStrictEqual(asRecord(quorum).spec, { tls: { client: { serverSecretName: 'demo-server-tls' } } });
   });
 
   test('follows the spec until the cluster is bootstrapped, because no client has connected yet', () => {
@@ -172,7 +194,7 @@ describe('TLS in a running cluster', () => {
   });
 
   test('is kept without a rejection until the controller reports whether the cluster is bootstrapped', () => {
-    const observed = rendered({ tls: { peer: PEER['from a Secret'] } }, {});
+    const observed = rendered({ tls: { client: CLIENT['from a Secret'] } }, {});
     assert.deepEqual(rendered({}, { observed }), observed);
     assert.equal(acceptedCondition({}, { observed })?.status, 'True');
   });
@@ -247,7 +269,7 @@ describe('TLS that has not taken effect', () => {
   const peer = { peer: PEER.issued };
 
   for (const [what, before, mistake, pending] of [
-    ['client TLS', undefined, own, ['Client']],
+    ['client TLS', undefined, own, ['Client', 'Peer']],
     ['peer TLS', own, { ...own, ...peer }, ['Peer']],
     ['mutual TLS from another source', own, issued, ['Mutual']],
     ['managed TLS', undefined, { managed: true }, ['Client', 'Mutual', 'Peer']],
@@ -277,10 +299,7 @@ describe('TLS that has not taken effect', () => {
     assert.match(acceptedCondition({}, { observed, clusterID: ID })?.message ?? '', /^spec\.tls\.client cannot/);
     assert.equal(acceptedCondition({ tls: own }, { observed, clusterID: ID })?.reason, 'TlsRemovalRefused');
     const onlyMutual = { observed: withPending(composed, ['Mutual']), clusterID: ID };
-    assert.match(
-      acceptedCondition({}, onlyMutual)?.message ?? '',
-      /^spec\.tls\.client cannot.* spec\.tls\.peer cannot/,
-    );
+    assert.match(acceptedCondition({}, onlyMutual)?.message ?? '', /^spec\.tls\.client cannot/);
   });
 
   test("is in the EtcdCluster's status only while its own EtcdQuorum reports it", () => {

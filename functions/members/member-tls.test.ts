@@ -85,8 +85,8 @@ describe('member certificates', () => {
 
   test('with server-only TLS, clients need no certificate and no client CA is mounted', () => {
     const { member } = rendered({ tls: { client: { certManager: { serverIssuerRef: issuer } } } });
-    assert.deepEqual(volumes(member), { 'client-tls': 'demo-server-tls' });
-    assert.deepEqual(member.tls, { client: { secretName: 'demo-server-tls', mutual: false } });
+    assert.deepEqual(volumes(member), { 'client-tls': 'demo-server-tls', 'peer-tls': 'demo-generated-peer' });
+    assert.deepEqual(member.tls?.client, { secretName: 'demo-server-tls', mutual: false });
   });
 
   test('probes use plain HTTP on the metrics port, because the kubelet has no client certificate', () => {

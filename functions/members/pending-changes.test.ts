@@ -30,12 +30,12 @@ const before = { tls: { client: { serverSecretRef: { name: 'server' } } } };
 test('an edit that a policy rejects is reported as pending, so that the API server accepts its revert', () => {
   const storage = { size: '8Gi', storageClassName: 'fast', replaceVolumes: true };
   const edit = { replicas: 3, tls: { managed: true }, storage };
-  assert.deepEqual(afterEdit(before, edit), ['PolicyRefused', ['Mutual', 'Peer'], '1Gi', true]);
+  assert.deepEqual(afterEdit(before, edit), ['PolicyRefused', ['Mutual'], '1Gi', true]);
 });
 
 test('what the controller reports as pending adds to what is rejected', () => {
   const [, pendingTLS] = afterEdit(before, { replicas: 3, tls: { managed: true } }, { pendingTLS: ['Client'] });
-  assert.deepEqual(pendingTLS, ['Client', 'Mutual', 'Peer']);
+  assert.deepEqual(pendingTLS, ['Client', 'Mutual']);
 });
 
 test('nothing is pending for an accepted edit until the controller says so', () => {

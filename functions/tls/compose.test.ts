@@ -424,6 +424,7 @@ describe('the Exposed condition', () => {
   const shared = { name: 'all', kind: 'ClusterIssuer' } as const;
 
   const enforced = { conditions: [{ type: 'SecurityEnforced', status: 'True', reason: 'Settled' }] };
+  const resuming = { clusterID: 'c1', phase: 'Resuming' };
 
   test('is never False while clients are not authenticated, even if the members enforce all of the spec', () => {
     for (const tls of [
@@ -462,20 +463,15 @@ describe('the Exposed condition', () => {
   });
 
   test('is True while passwords are sent in plaintext', () => {
-    assert.match(
-      exposedCondition({ auth: { ...auth, allowPlaintext: true } }),
-      /^True PasswordsInPlaintext .*port 2380/,
-    );
+    const exposed = exposedCondition({ auth: { ...auth, allowPlaintext: true } });
+    assert.match(exposed, /^True PasswordsInPlaintext .*spec\.tls\.client ends that, but locks out every client/);
   });
 
-  test('is True with auth but no peer TLS, and explains the fix', () => {
+  test('is True while a protected cluster waits for its switch to peer TLS', () => {
     assert.match(
-      exposedCondition({ tls: OWN, auth }),
-      /^True PeersUnprotected .*port 2380.*Add spec\.tls\.peer, which does not affect clients but cannot be removed/,
+      exposedCondition({ tls: OWN, auth }, resuming, {}),
+      /^True PeersUnprotected .*port 2380.*all of them are serving/,
     );
-    const plaintext = { auth: { ...auth, allowPlaintext: true } };
-    assert.match(exposedCondition(plaintext), /spec\.tls\.client ends that, but locks out every client/);
-    assert.doesNotMatch(exposedCondition(plaintext), /spec\.tls\.managed/);
   });
 
   test('is False only after the controller has verified that members enforce TLS and authentication', () => {
@@ -541,8 +537,8 @@ describe('the Exposed condition', () => {
   test('lists every gap', () => {
     const client = { certManager: { serverIssuerRef: shared, operatorClientIssuerRef: shared } };
     assert.match(
-      exposedCondition({ tls: { client }, auth }),
-      /^True PeersUnprotected .*removed again\. Members accept every client/,
+      exposedCondition({ tls: { client }, auth }, resuming, {}),
+      /^True PeersUnprotected .*are serving\. Members accept every client/,
     );
   });
 });

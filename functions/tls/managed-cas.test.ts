@@ -73,13 +73,14 @@ test('tls.client and tls.peer take precedence, and then their CA is not created'
   assert.doesNotMatch(Object.keys(issue(render(mixed).certificates?.resource)).join(), /client/);
 });
 
-test('a running cluster keeps its CAs if the field is lost, as with a deleted policy', () => {
+test("a running cluster keeps its clients' CA if the field is lost, as with a deleted policy", () => {
   const { quorum, ...others } = render(managed);
   const status = { clusterID: 'a1', phase: 'Ready' };
   const observed = { ...others, quorum: { resource: { ...quorum?.resource, status } } };
   const { desired, conditions } = reconcile({ claim: clusterSpec(), policies: [], observed, status });
   assert.equal(conditions.find(({ type }) => type === 'Accepted')?.reason, 'TlsRemovalRefused');
-  assert.deepEqual(issue(desired.resources?.certificates?.resource), issue(set));
+  const ofClients = Object.entries(issue(set)).filter(([name]) => !name.includes('peer'));
+  assert.deepEqual(issue(desired.resources?.certificates?.resource), Object.fromEntries(ofClients));
 });
 
 test('for policies, the field sets both parts of tls and names the issuer Issuer/managed', () => {

@@ -346,8 +346,8 @@ describe('kubectl etcd plan, on a cluster of its own', () => {
     const oldVersion = { version: '3.5.35', storage: { size: '1Gi' } };
     await bootstrap(oldVersion);
     for (const [edit, expected] of [
-      ['tls.managed=true', [/must switch to https.*plaintextClients/, /present a certificate/, /peer TLS cannot/]],
-      ['tls.managed=true tls.plaintextClients=true', [/peer TLS cannot/]],
+      ['tls.managed=true', [/must switch to https.*plaintextClients/, /present a certificate/]],
+      ['tls.managed=true tls.plaintextClients=true', []],
       ['auth.enabled=true auth.allowPlaintext=true', [/must log in.*set it to false/]],
       ['storage.size=2Gi', [/does not shrink/]],
       ['storage.growUpTo=26Gi', [/does not shrink/]],

@@ -207,9 +207,13 @@ export const findCertificateBlocker = (
   const anchor = offer === undefined ? undefined : trustAnchor(offer);
   const pods = anchor === undefined ? [] : podsRejecting(s, role, anchor);
   if (anchor === undefined || pods.length === 0) return undefined;
+  const isGenerated = role === 'peer' && s.quorum?.spec.tls?.peer?.source === 'Generated';
+  const remedy = isGenerated
+    ? 'restore the earlier Secret or, if the members have volumes, delete those Pods at once'
+    : 'put a certificate from the old CA into the Secret, with both CAs in ca.crt';
   return {
     reason: 'CaChangedAtOnce',
-    message: `Secret ${secretName}: its certificate is issued by ${anchor.subject}, which is not trusted by ${pods.map(({ name }) => name).join(', ')}, and their current certificate is lost or has expired: put a certificate from the old CA into the Secret, with both CAs in ca.crt`,
+    message: `Secret ${secretName}: its certificate is issued by ${anchor.subject}, which is not trusted by ${pods.map(({ name }) => name).join(', ')}, and their current certificate is lost or has expired: ${remedy}`,
   };
 };
 

@@ -123,7 +123,11 @@ export const repairedOwners = (
 ): readonly OwnerReference[] | undefined => {
   if (!isClusterSecret(secret, cluster)) return undefined;
   const { name, ownerReferences: present = [] } = secret.metadata;
-  const outlivesCluster = [...rootSecretNames(cluster), ...caSecretNames(cluster)].includes(name);
+  const outlivesCluster = [
+    ...rootSecretNames(cluster),
+    ...caSecretNames(cluster),
+    generatedPeerSecretName(cluster),
+  ].includes(name);
   const owners = isKept(secret)
     ? // With --enable-certificate-owner-ref, cert-manager would put its controller reference back.
       present.filter(({ kind, controller }) => controller === true || !OWNER_KINDS.includes(kind))

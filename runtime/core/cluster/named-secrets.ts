@@ -8,7 +8,6 @@ import {
   type CertificateProblem,
   type CertificateRole,
   certificateProblem,
-  inUseOf,
   type ObservedCertificate,
 } from './trust.ts';
 
@@ -41,9 +40,7 @@ export const findNewSecretProblem = (observed: Observed): CertificateProblem | u
   const [problem] = (observed.certificates ?? []).flatMap((certificate) => {
     const { role, secretName } = certificate;
     const isNamed = spec?.tls?.[role === 'peer' ? 'peer' : 'client']?.source === 'Secret';
-    // An earlier release has recorded nothing, but a copy shows that the members have had this certificate.
-    const last = status?.certificateSecrets?.[role] ?? (inUseOf(certificate) && secretName);
-    return isNamed && last !== secretName ? (problemOf(observed, certificate) ?? []) : [];
+    return isNamed && status?.certificateSecrets?.[role] !== secretName ? (problemOf(observed, certificate) ?? []) : [];
   });
   return problem && { ...problem, message: `${problem.message}. Check spec.tls.${FIELDS[problem.role]}` };
 };

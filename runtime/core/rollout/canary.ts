@@ -41,9 +41,9 @@ const recordCanaries = (
 export const beforeUpdate = (s: ClusterState, slot: Slot): Step | undefined => {
   const { rollout } = s;
   if (rollout === undefined || slot.member.restartHash !== rollout.update.restartHash) return undefined;
-  const isPromoted = rollout.state === 'Promoted';
+  const isPromoted = rollout.state === 'Promoted' || rollout.state === 'Irreversible';
   // While one of two members restarts, the other does not serve, and the state falls back to Canary.
-  if (!isUnderWay(rollout) || (isPromoted && s.occupied.length > 2)) return undefined;
+  if (isPromoted ? s.occupied.length > 2 : !isUnderWay(rollout)) return undefined;
   // The canary for an in-memory member is its stand-in, which offerSettings chooses when it joins.
   const hasStandIn = (slot.hasMemoryStorage || slot.wantsMemoryStorage) && canUseStandIn(s);
   if (hasStandIn || canaryState(rollout, slot) !== undefined) return undefined;

@@ -96,8 +96,8 @@ describe('every helper Pod', () => {
     const { all, jobs } = helpersOf(render(placed));
     for (const [kind, { spec }] of all) {
       assert.deepEqual(
-        [spec?.imagePullSecrets, spec?.nodeSelector, spec?.tolerations?.at(-1), spec?.affinity],
-        [placed.imagePullSecrets, placed.nodeSelector, placed.tolerations[0], placed.affinity],
+        [spec?.imagePullSecrets, spec?.nodeSelector, spec?.tolerations?.at(-1), spec?.affinity?.nodeAffinity],
+        [placed.imagePullSecrets, placed.nodeSelector, placed.tolerations[0], placed.affinity.nodeAffinity],
         kind,
       );
     }

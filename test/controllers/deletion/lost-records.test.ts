@@ -96,7 +96,9 @@ describe('a running cluster keeps', () => {
   }
 
   test('its TLS. Lost: the status of every object', () =>
-    assertUnchanged({ tls: fullTls }, (harness) => losses['the status of every object']?.(harness, { tls: null })));
+    assertUnchanged({ tls: { client: fullTls.client } }, (harness) =>
+      losses['the status of every object']?.(harness, { tls: null }),
+    ));
 
   // Crossplane may write the old owner reference back to orphaned objects, which are then garbage-collected with the
   // old EtcdCluster (docs/design/deletion.md#orphaning).

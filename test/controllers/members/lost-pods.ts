@@ -110,7 +110,7 @@ const MISSPELT = { serverSecretRef: { name: 'sevrer' } };
 const all: Record<string, () => Promise<void>> = {
   'comes back without client TLS whose Secret is misspelt, which can be reverted': withCluster({}, async (harness) => {
     const revert = () => {
-      assert.deepEqual(harness.etcdCluster?.status?.pendingTLS, ['Client']);
+      assert.deepEqual(harness.etcdCluster?.status?.pendingTLS, ['Client', 'Peer']);
       harness.edit({ tls: null });
     };
     await survives(harness, 'SecretMissing', () => harness.edit({ tls: { client: MISSPELT } }), revert);

@@ -1,7 +1,7 @@
 /** Scenarios for the peer certificate that the controller generates if clients are protected and the spec names none. */
 
 import assert from 'node:assert/strict';
-import { ANNOTATIONS, generatedPeerSecretName } from '../../../api/names.ts';
+import { ANNOTATIONS, generatedPeerSecretName, inUseSecretName } from '../../../api/names.ts';
 import { createPeerCertificate } from '../../../runtime/adapters/peer-certificate.ts';
 import { requiredDNSNames } from '../../../runtime/core/cluster/trust.ts';
 import { advertisedPeerURL } from '../../../runtime/core/pods/member-config.ts';
@@ -41,7 +41,10 @@ const usesGeneratedCertificate = async (harness: Harness): Promise<void> => {
 const untilSwitched = async (harness: Harness): Promise<void> => {
   const trusts = ({ metadata }: Harness['pods'][number]) =>
     metadata.annotations?.[ANNOTATIONS.peerCA] === generatedCA(harness);
-  await harness.until(({ pods }) => pods.length === 3 && pods.every(trusts), 'all members trust only the generated CA');
+  await harness.until(
+    ({ pods, quorum }) => pods.length === quorum?.spec.replicas && pods.every(trusts),
+    'all members trust only the generated CA',
+  );
   await harness.settled();
 };
 
@@ -92,6 +95,26 @@ export const generatedPeerScenarios: readonly Scenario[] = [
         harness.edit({ auth: { enabled: false } });
       }),
     verify: usesGeneratedCertificate,
+    skipCrashes: true,
+  },
+  {
+    name: 'restarts each of two members once for the switch to peer TLS',
+    setup: (harness) => bootstrapped(harness, { replicas: 2 }),
+    run: (harness) => startsWith(harness, 'https:'.repeat(2), () => harness.edit(PASSWORDS)),
+    verify: usesGeneratedCertificate,
+    skipCrashes: true,
+  },
+  {
+    name: 'names the way out if the generated peer certificate and its copy are deleted',
+    setup: (harness) => bootstrapped(harness, PASSWORDS),
+    run: async (harness) => {
+      for (const name of [SECRET, inUseSecretName(CLUSTER, 'peer')]) harness.remove(resources.secrets, name);
+      await harness.until((now) => condition(now, 'Stalled')?.reason === 'CaChangedAtOnce', 'the loss is reported');
+      assert.match(condition(harness, 'Stalled')?.message ?? '', /delete those Pods at once/);
+      for (const { metadata } of harness.pods) harness.remove(resources.pods, metadata.name);
+      await untilSwitched(harness);
+    },
+    verify: assertCanary,
     skipCrashes: true,
   },
   {

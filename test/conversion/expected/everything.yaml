@@ -4,7 +4,7 @@
 # EtcdCluster full: spec.options.snapshot-count is no longer ignored; the old operator used 10000.
 # EtcdCluster full: spec.options.grpc-keepalive-min-time is 30s and became 9s; it must be a duration from 1ms to 9s.
 # EtcdCluster full: spec.options.log-level is error and became warn; it must be debug, info or warn.
-# EtcdCluster full: spec.security.tls.peerSecret is not set, so members used self-signed peer certificates (peer-auto-tls). They now replicate in plaintext unless you set spec.tls.peer.
+# EtcdCluster full: spec.security.tls.peerSecret is not set, so members used self-signed peer certificates (peer-auto-tls). They now get a generated certificate if clients use TLS or passwords, and otherwise replicate in plaintext unless you set spec.tls.peer.
 # EtcdCluster full: spec.storage.volumeClaimTemplate had no effect together with emptyDir and was dropped.
 # EtcdCluster full: spec.podTemplate.spec.securityContext was dropped; members run as a non-root user under the restricted Pod Security Standard. For other user IDs, see docs/guides/converting.md#where-settings-go.
 # EtcdCluster full: spec.podTemplate.spec.terminationGracePeriodSeconds was dropped, because only an EtcdPolicy can set it for members; see docs/guides/converting.md#where-settings-go.
