@@ -221,8 +221,9 @@ export const applyStep = (observed: Observed, step: Step): Observed | undefined 
       return { ...observed, quorum: { ...observed.quorum, status } };
     }
     case 'EnableAuth':
+      return mapPods(withAuthEnabled(observed, true), (pod) => ({ ...pod, restartAt: observed.now }));
     case 'DisableAuth':
-      return withAuthEnabled(observed, step.do === 'EnableAuth');
+      return withAuthEnabled(observed, false);
     default:
       return undefined;
   }

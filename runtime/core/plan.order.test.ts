@@ -299,7 +299,8 @@ const ORDER: Readonly<Record<string, Order>> = {
     both: () =>
       recreated(observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 | pod aaaaa filling | volume aaaaa id=a1')),
   },
-  'searchNewerBackups, waitForPeerProtocol': { free: 'no member starts until both have nothing to do' },
+  'searchNewerBackups, stopOlderData': { free: 'no member starts until both have nothing to do' },
+  'stopOlderData, waitForPeerProtocol': { free: 'no member starts until both have nothing to do' },
   'waitForPeerProtocol, remakeOutdatedPods': {
     both: () => {
       const of = observed(

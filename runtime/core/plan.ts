@@ -43,7 +43,7 @@ import type { Attempts, Evaluation, Phase, PlannedRule, Setback } from './evalua
 import { evaluate } from './evaluate.ts';
 import { closeArchive, reopenArchive } from './lineage/closing.ts';
 import { compareOldMembers } from './lineage/compare-old-members.ts';
-import { compareWithBackups, searchNewerBackups } from './lineage/compare-volumes.ts';
+import { compareWithBackups, searchNewerBackups, stopOlderData } from './lineage/compare-volumes.ts';
 import { searchBackups } from './lineage/search-rule.ts';
 import { commitEntry } from './members/commit-entry.ts';
 import { protectLastEndpoint, setBudget } from './members/disruption-budget.ts';
@@ -210,6 +210,8 @@ export const PHASES: readonly Phase[] = [
     waitForFiles,
     // The rules below would start members on volumes that may be older than the backups.
     searchNewerBackups,
+    // The same, for volumes that are known to be older.
+    stopOlderData,
     // The rules below would start members that cannot reach each other.
     waitForPeerProtocol,
     // Members that cannot start need the corrected spec even when there is no quorum.

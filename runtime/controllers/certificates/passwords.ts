@@ -1,4 +1,5 @@
 /** Executes the steps that enable or disable etcd authentication and change the root password. */
+
 import { randomBytes } from 'node:crypto';
 import { generatedRootSecretName } from '../../../api/names.ts';
 import { inUseSecret } from '../../core/certificates/in-use-secret.ts';
@@ -8,6 +9,7 @@ import { resources } from '../../ports/kube.ts';
 import { type ClusterName, FIELD_MANAGER } from '../context.ts';
 import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
 import { DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
+import { revokeAndEndWatches } from './end-watches.ts';
 import { writeInUseSecret } from './in-use-secrets.ts';
 
 /**
@@ -69,7 +71,10 @@ export const enableAuth = async (stepCtx: StepContext): Promise<Outcome> => {
     );
     await ignoreAlreadyDone(client.roleAdd('root', { signal }), 'RoleExists');
     await client.userGrantRole('root', 'root', { signal });
-    await client.authEnable({ signal });
+    const enable = (): Promise<void> => client.authEnable({ signal });
+    // Watches that were opened without a login would go on. A new cluster has had no clients yet.
+    const hasClients = stepCtx.decision.clusterState.occupied.some(({ serving }) => serving);
+    await (hasClients ? revokeAndEndWatches(ctx, clusterName(stepCtx), enable, signal) : enable());
     await patchQuorumStatus(stepCtx, { authEnabled: true });
   });
 };

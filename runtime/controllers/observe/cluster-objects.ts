@@ -3,6 +3,7 @@
 import { replacesAllData } from '../../../api/backup/keys.ts';
 import { isForeignMember } from '../../../api/foreign-member.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
+import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import {
   ANNOTATIONS,
   canonicalID,
@@ -13,6 +14,7 @@ import {
   ROLE_DIVERTED,
 } from '../../../api/names.ts';
 import { belongsToCluster } from '../../../api/ownership.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type {
   Observed,
   ObservedBudget,
@@ -34,6 +36,21 @@ import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1);
 
+/**
+ * A cluster without `spec.backup` has its backups where its own EtcdSnapshotSchedules store them. A generated schedule
+ * does not count, because it outlasts the removal of `spec.backup` by a moment.
+ */
+const backupOfSchedules = (
+  { schedules }: ControllerContext['caches'],
+  cluster: ClusterName,
+): EtcdQuorumSpec['backup'] => {
+  const [first, second] = schedules
+    .byIndex(clusterKey(cluster))
+    .filter((schedule) => schedule.metadata.labels?.[LABELS.generated] === undefined)
+    .toSorted((a, b) => byName(a.metadata, b.metadata));
+  return first && { destination: first.spec.destination, ...omitUndefined({ second: second?.spec.destination }) };
+};
+
 export const observedQuorum = ({ caches }: ControllerContext, cluster: ClusterName): ObservedQuorum | undefined => {
   const quorum = caches.quorums.get(cluster.namespace, cluster.name);
   if (quorum === undefined) return undefined;
@@ -45,7 +62,7 @@ export const observedQuorum = ({ caches }: ControllerContext, cluster: ClusterNa
     deleting: metadata.deletionTimestamp !== undefined,
     controllerUID: controllerUID(quorum),
     ...(metadata.annotations?.[ANNOTATIONS.closeArchive] === undefined ? {} : { closeRequested: true }),
-    spec,
+    spec: { ...spec, ...omitUndefined({ backup: spec.backup ?? backupOfSchedules(caches, cluster) }) },
     // Releases up to cf96cb24 copied a padded ID from the EtcdCluster.
     status: status?.clusterID?.startsWith('0')
       ? { ...status, clusterID: canonicalID(status.clusterID) }

@@ -18,9 +18,9 @@ import {
   type WantedAccount,
 } from '../../core/users/account.ts';
 import { type EtcdCall, EtcdError, type EtcdMemberClient } from '../../ports/etcd.ts';
+import { revokeAndEndWatches } from '../certificates/end-watches.ts';
 import { servingVoters } from '../certificates/observed-auth.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
-import { revokeAndEndWatches } from './end-watches.ts';
 
 export type KnownAccounts = {
   readonly clusterID: string;

@@ -41,7 +41,11 @@ const checkRestart = (s: ClusterState, pods: readonly ObjectName[]): string | un
   );
   if (s.clusterID !== undefined && lastCopy !== undefined)
     return `the data of ${lastCopy.member.name} would be lost with its Pod`;
-  if (isPaused(s)) return undefined;
+  // These members have not served since a pause, a deletion or the recreation of their volumes.
+  const isOutOfService = stopped.every(
+    ({ serving, volume }) => !serving && (volume?.stoppedAt !== undefined || volume?.unserved === 'recreated'),
+  );
+  if (isPaused(s) || isOutOfService) return undefined;
   const healthy = stopped.filter((slot) => slot.pod?.phase === 'Running' && isHealthyVoter(slot)).length;
   const voters = voterIDs(s);
   // Otherwise no member of a one- or two-member cluster could ever restart.

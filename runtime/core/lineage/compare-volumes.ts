@@ -5,17 +5,19 @@ import { describePreviousVolumes, unlistedVolumes } from '../bootstrap/previous-
 import { allIsolateAlarms } from '../cluster/alarms.ts';
 import { maxOf } from '../cluster/bigints.ts';
 import { NOTHING, wait } from '../cluster/hold.ts';
-import { RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
-import { type Bootstrapped, type ClusterState, isBootstrapped, type Listed } from '../cluster/state.ts';
+import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
+import { type Bootstrapped, type ClusterState, isBootstrapped, isSuspended, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import {
   findComparison,
   findLaterVolumes,
+  isOutOfService,
   leaderRevision,
   mayBeBehindBackups,
   mayHaveOlderData,
   returningVolumes,
 } from '../members/older-data.ts';
+import { pendingRestores } from '../restore/restores.ts';
 import { endUnusedSearch, recordBackupsAhead, requireSearch } from './run-search.ts';
 
 const KEEP_VOLUMES = 'set spec.backup.ifExists to Ignore';
@@ -55,7 +57,7 @@ export const searchNewerBackups: Rule<Bootstrapped> = {
     const comparison = findComparison(s);
     if (comparison === undefined) return endUnusedSearch(s);
     const { backup, request, result } = comparison;
-    // A restore in place needs running members, so compareWithBackups asks for the decision.
+    // stopOlderData asks for the decision.
     if (result?.reason === 'BackupExists') return undefined;
     const reached = maxOf(returningVolumes(s).flatMap(({ revisionFloor }) => revisionFloor ?? []));
     const options = { resumes: s.clusterID, reached: String(reached) };
@@ -64,18 +66,51 @@ export const searchNewerBackups: Rule<Bootstrapped> = {
   },
 };
 
-const awaitDecision = (s: Listed, reason: 'BackupExists' | 'VolumesExist', message: string): Step => {
+type Question = { readonly reason: 'BackupExists' | 'VolumesExist'; readonly message: string };
+
+/** What the user has to decide, once newer data has been found. */
+const findQuestion = (s: Bootstrapped): Question | undefined => {
+  const result = findComparison(s)?.result;
+  if (result?.reason === 'BackupExists') return { reason: 'BackupExists', message: result.message };
+  const later = findLaterVolumes(s);
+  if (later?.known !== true) return undefined;
+  const message = `${describePreviousVolumes(later.value)}, which may be newer than this cluster's, so no client is served. To take that data, restore it with kubectl etcd restore. To keep this cluster's data, set spec.storage.ifExists to Ignore`;
+  return { reason: 'VolumesExist', message };
+};
+
+/**
+ * A member that runs also answers the clients that connect to it by name, through the headless Service. So the members
+ * stop until the user has decided, which includes asking for a restore in place or a recovery.
+ */
+export const stopOlderData: Rule<Bootstrapped> = {
+  holdsBack: 'StaleVolumes',
+  traits: () => ({ rank: 'cause' }),
+  whileSuspended: 'report',
+  evaluate: (s) => {
+    const question = findQuestion(s);
+    const isDecided = pendingRestores(s).length > 0 || s.quorum.spec.recovery !== undefined;
+    if (question === undefined || isDecided) return undefined;
+    const pods = s.occupied.flatMap(({ pod, volume }) =>
+      pod?.deleting === false && volume?.deleting === false && isOutOfService(volume) ? [named(pod)] : [],
+    );
+    return pods.length === 0 || isSuspended(s)
+      ? { do: 'AskHuman', ...question }
+      : { do: 'DeletePods', reason: question.reason, why: 'newer data exists elsewhere', pods };
+  },
+};
+
+/** A restore in place needs running members. */
+const awaitRestore = (s: Listed, question: Question): Step => {
   const isBlocked = s.occupied.some(({ pod }) => pod?.etcd.known === true && pod.etcd.value.writesBlocked === true);
-  if (!isBlocked && allIsolateAlarms(s)) return { do: 'BlockWrites', reason };
+  if (!isBlocked && allIsolateAlarms(s)) return { do: 'BlockWrites', reason: question.reason };
   const { restoring } = s.quorum.status;
   return restoring === undefined
-    ? { do: 'AskHuman', reason, message }
+    ? { do: 'AskHuman', ...question }
     : wait('Restoring', `EtcdRestore ${restoring.restore} is preparing the data that replaces the volumes`, RETRY_MS);
 };
 
 const decideAboutBackups = (s: Listed): Step => {
   const result = findComparison(s)?.result;
-  if (result?.reason === 'BackupExists') return awaitDecision(s, 'BackupExists', result.message);
   const revision = leaderRevision(s);
   if (result === undefined || result.reason !== undefined || revision === undefined)
     return wait('Returning', 'the volumes have not been compared with the backups', STARTING_RECHECK_MS);
@@ -91,11 +126,10 @@ export const compareWithBackups: Rule<Listed> = {
   traits: () => ({ rank: 'cause' }),
   whileSuspended: 'report',
   evaluate: (s) => {
+    const question = findQuestion(s);
+    if (question !== undefined) return awaitRestore(s, question);
     if (mayBeBehindBackups(s)) return decideAboutBackups(s);
     const later = findLaterVolumes(s);
-    if (later === undefined) return undefined;
-    if (!later.known) return unlistedVolumes('Returning', later.why);
-    const message = `${describePreviousVolumes(later.value)}, which may be newer than this cluster's, so no client is served. To take that data, restore it with kubectl etcd restore. To keep this cluster's data, set spec.storage.ifExists to Ignore`;
-    return awaitDecision(s, 'VolumesExist', message);
+    return later?.known === false ? unlistedVolumes('Returning', later.why) : undefined;
   },
 };

@@ -7,8 +7,16 @@ import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts'
 import type { Instant } from '../cluster/fact.ts';
 import { isBeingDefragmented } from '../cluster/maintenance.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
-import { type ClusterState, isCordoned, isHealthyVoter, isSuspended, type Slot } from '../cluster/state.ts';
+import {
+  type ClusterState,
+  isBootstrapped,
+  isCordoned,
+  isHealthyVoter,
+  isSuspended,
+  type Slot,
+} from '../cluster/state.ts';
 import { activeSurge } from '../cluster/surge.ts';
+import { returningVolumes } from '../members/older-data.ts';
 import { isRegainingMembers } from '../members/regaining.ts';
 import { isTerminal, unreadySince } from '../pods/member-predicates.ts';
 import { NEW_NODE_TIMEOUT_MS } from '../pods/settings-failure.ts';
@@ -53,12 +61,18 @@ export const isOfReplacedCluster = (s: ClusterState, { member: { status }, incar
   status.incarnation === incarnation &&
   replacedClusters(s).includes(status.clusterID);
 
+/** The members were stopped on purpose: for a pause, or until the user had decided about newer data. */
+const isResuming = (s: ClusterState): boolean =>
+  previousPhase(s) === 'Paused' ||
+  previousPhase(s) === 'Resuming' ||
+  (previousPhase(s) === 'Failed' && isBootstrapped(s) && returningVolumes(s).length > 0);
+
 /** When the member went down. If its Pod has been recreated, the Pod's creation time is used instead. */
 const downSince = (s: ClusterState, slot: Slot): Instant => {
   const { pod } = slot;
   if (pod !== undefined && !pod.deleting) return pod.createdAt;
   // After a pause, the Ready condition's transition time would be the start of the pause.
-  if (previousPhase(s) === 'Paused' || previousPhase(s) === 'Resuming') return s.observed.now;
+  if (isResuming(s)) return s.observed.now;
   return unreadySince(slot) ?? s.observed.now;
 };
 
@@ -123,7 +137,7 @@ export const plannedOutage = (s: ClusterState, problemMembers: ReadonlySet<strin
     (slot) => slot.serving || (!problemMembers.has(slot.member.name) && !isRestartOverdue(s, slot)),
   );
   if (!isOnTime || isSuspended(s) || s.quorum?.status.operation !== undefined) return undefined;
-  if (previousPhase(s) === 'Paused' || previousPhase(s) === 'Resuming') return 'Resuming';
+  if (isResuming(s)) return 'Resuming';
   const [first, second] = s.occupied;
   return first === undefined || second !== undefined ? undefined : plannedPhaseFor(s, first);
 };

@@ -70,7 +70,8 @@ const permissionsNotEnforced = ({ occupied }: ClusterState): Cause | undefined =
       'since its alarm was raised, etcd 3.5 may let any client delete keys and change users, until the alarm is cleared or the members have restarted';
     return { reason, message };
   }
-  const message = 'watches that were opened with revoked permissions continue until the members have restarted';
+  const message =
+    'watches that were opened without a login, or with permissions that were revoked since, continue until the members have restarted';
   return pods.some(({ restartAt }) => restartAt !== undefined) ? { reason, message } : undefined;
 };
 

@@ -166,17 +166,20 @@ export const findClusterBlocker = ({
 
 const isFinished = ({ phase }: ObservedRestore): boolean => phase === 'Complete' || phase === 'Failed';
 
+/** The EtcdRestores that have not ended, whether or not they can start. */
+export const pendingRestores = ({ quorum, observed }: ClusterState): readonly ObservedRestore[] =>
+  (observed.restores ?? []).filter(
+    (restore) =>
+      !isFinished(restore) &&
+      !restore.deleting &&
+      !quorum?.status.pastRestores?.some(({ restoreUID }) => restoreUID === restore.uid),
+  );
+
 /** The oldest restore that can start. */
-export const nextRestore = (s: ClusterState): ObservedRestore | undefined => {
-  const past = s.quorum?.status.pastRestores ?? [];
-  return (s.observed.restores ?? [])
-    .filter(
-      (restore) =>
-        !isFinished(restore) && !restore.deleting && !past.some(({ restoreUID }) => restoreUID === restore.uid),
-    )
+export const nextRestore = (s: ClusterState): ObservedRestore | undefined =>
+  pendingRestores(s)
     .filter((restore) => findRestoreBlocker(restore, s.quorum, s.observed.agentImage) === undefined)
     .toSorted((a, b) => a.createdAt - b.createdAt || (a.name < b.name ? -1 : 1))[0];
-};
 
 /** Whether the EtcdRestore for the current restore still exists, according to the cache. */
 export const isStillRequested = ({ restores = [] }: Observed, { restoreUID }: Restoring): boolean =>

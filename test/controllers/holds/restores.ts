@@ -227,6 +227,6 @@ export const RESTORE_CASES = {
       harness.kubelet.setSearchResult({ message: 'the backups end at revision 100', source });
       return recreateVolume(harness);
     },
-    outcome: { is: 'closed', by: 'StaleVolumes', because: 'a restore needs running members, but a write would fork' },
+    outcome: blockedBy('StaleVolumes'),
   },
 } satisfies Partial<Record<HoldReason, Case>>;

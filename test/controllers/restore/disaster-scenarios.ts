@@ -95,6 +95,26 @@ export const disasterScenarios: readonly Scenario[] = [
     verify: assertRestored,
   },
   {
+    name: 'does not start empty beside the backups of a separate EtcdSnapshotSchedule',
+    skipCrashes: true,
+    setup: loseCluster,
+    run: async (harness) => {
+      const { destination, schedule } = backup;
+      harness.kubelet.setSearchResult({ reason: 'BackupExists', message: 'it holds backups' });
+      harness.store.put(resources.etcdsnapshotschedules, {
+        metadata: { name: 'nightly', namespace: NAMESPACE },
+        spec: { clusterRef: { name: CLUSTER }, destination, schedule },
+      } as never);
+      harness.apply({ replicas: 1 });
+      await harness.advance(60_000);
+      assert.deepEqual([conditionOf(harness, 'Stalled'), harness.volumes], ['True BackupExists', []]);
+      harness.kubelet.setSearchResult(found());
+      harness.edit({ backup: { destination, ifExists: 'Restore' } });
+      await harness.settled();
+    },
+    verify: assertRestored,
+  },
+  {
     name: 'ends the search if spec.backup is removed to start without a store that does not respond',
     skipCrashes: true,
     run: async (harness) => {

@@ -110,6 +110,7 @@ const awaitDecision = async (harness: Harness): Promise<void> => {
   await harness.until((now) => condition(now, 'Stalled')?.reason === 'BackupExists', 'a decision is due', 60_000);
   await harness.advance(60_000);
   assert.deepEqual([harness.steps.get('OpenToClients'), isOpen(harness)], [opened, false]);
+  assert.deepEqual(harness.pods, [], 'the headless Service would resolve to them');
   assert.equal(condition(harness, 'Available')?.status, 'False');
 };
 
@@ -123,7 +124,10 @@ const serves =
 
 const takeBackups = async (harness: Harness): Promise<void> => {
   harness.restore('newest', KEY);
-  await harness.until(({ restores }) => restores[0]?.status?.phase === 'Complete', 'the backup is restored');
+  await harness.until(({ restores, quorum }) => {
+    assert.notEqual(quorum?.status?.phase, 'QuorumLost');
+    return restores[0]?.status?.phase === 'Complete';
+  }, 'the backup is restored');
   await harness.settled();
 };
 
@@ -191,16 +195,14 @@ export const recreatedVolumeScenarios: readonly Scenario[] = [
     verify: serves('older'),
   },
   {
-    name: 'holds older volumes of etcd 3.5 back without blocking writes, even if their revision then rises',
+    name: 'holds older volumes of etcd 3.5 back without blocking writes',
     skipCrashes: true,
     setup: backedUp({ replicas: 3, version: '3.5.35' }),
     run: async (harness) => {
       await restore(harness, ['older', 'older', 'older']);
       await awaitDecision(harness);
-      await harness.put('lease', 'expired');
-      await awaitDecision(harness);
-      assert.equal(harness.steps.get('BlockWrites'), undefined);
       await takeBackups(harness);
+      assert.equal(harness.steps.get('BlockWrites'), undefined);
     },
     verify: serves('newer'),
   },

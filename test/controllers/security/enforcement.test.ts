@@ -1,4 +1,5 @@
 /** Members restart where etcd would otherwise keep serving what a user is no longer allowed. */
+
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ANNOTATIONS } from '../../../api/names.ts';
@@ -8,6 +9,7 @@ import { allCrashPoints, runScenario } from '../crashes.ts';
 import type { Harness } from '../harness.ts';
 import type { Scenario } from '../scenario.ts';
 import { condition } from './tls-scenarios.ts';
+import { bootstrappedWithTls } from './tls-secrets.ts';
 import { authStore, createUser, deleteUser, editUser, sharedCluster, untilState } from './users.ts';
 
 const APP = 'shop/app';
@@ -47,6 +49,18 @@ const assertOneRound = async (harness: Harness, change: () => Promise<void> | vo
   await harness.advance(10 * MINUTE);
   assert.equal(created, before.length + standIns);
 };
+
+scenario(
+  'watches without a login end when authentication is enabled',
+  (harness) => bootstrappedWithTls(harness),
+  async (harness) => {
+    const before = podUIDs(harness);
+    harness.edit({ auth: { enabled: true } });
+    await untilExposure(harness, 'True UsersNotIsolated');
+    await untilExposure(harness, 'False NothingExposed', 5 * MINUTE);
+    assert.ok(podUIDs(harness).every((uid) => !before.includes(uid)));
+  },
+);
 
 describe('the watches of a user', () => {
   for (const [what, change] of Object.entries({

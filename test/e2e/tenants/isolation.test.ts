@@ -203,7 +203,7 @@ test(
         reason: 'NamesRefused',
       });
       assert.match(refused.message ?? '', /vault\.prod\.svc/);
-      await condition(() => getCluster(ns, 'demo'), 'Exposed', { status: 'True', reason: 'PeersUnprotected' });
+      await condition(() => getCluster(ns, 'demo'), 'Exposed', { status: 'True', reason: 'IssuerShared' });
       const certificates = await eventually('the Certificates exist', async () => {
         const { items } = JSON.parse(await ns.kubectl(['get', 'certificates', '-o', 'json'])) as {
           items: { spec: { dnsNames?: string[]; commonName?: string } }[];
