@@ -105,13 +105,14 @@ const assertQuorumKept = (
 ): void => {
   const after = countVoters(sim);
   const desiredReplicas = sim.etcdCluster?.replicas ?? 0;
-  // A pause and a restore stop all members, and restarting one of two voters always loses quorum.
+  // A pause, a restore and newer backups stop all members, and restarting one of two voters always loses quorum.
   if (
     sim.etcdCluster === undefined ||
     sim.etcdCluster.deleting ||
     sim.namespaceTerminating ||
     desiredReplicas === 0 ||
     decision.step.do === 'StopReplaced' ||
+    decision.rule === 'stopOlderData' ||
     late
   )
     return;

@@ -1,11 +1,19 @@
 /** Marks a cluster's Pods for the restart that ends the watches of revoked users. The rule rollOut restarts them. */
+
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS } from '../../../api/names.ts';
+import type { Instant } from '../../core/cluster/fact.ts';
 import { nextRoundAt } from '../../core/rollout/enforcement.ts';
 import { isKubeError, resources } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 
-const markPods = async (ctx: ControllerContext, cluster: ClusterName, signal: AbortSignal): Promise<void> => {
+/** @param dueAt defaults to the next round of restarts for revocations */
+export const markPods = async (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  signal: AbortSignal,
+  dueAt?: Instant,
+): Promise<void> => {
   const { kube, caches, state, clock } = ctx;
   const key = clusterKey(cluster);
   const unmarked = caches.pods
@@ -13,8 +21,8 @@ const markPods = async (ctx: ControllerContext, cluster: ClusterName, signal: Ab
     .filter(({ metadata: { annotations = {} } }) => ANNOTATIONS.config in annotations)
     .filter(({ metadata: { annotations = {} } }) => !(ANNOTATIONS.restartAt in annotations));
   if (unmarked.length === 0) return;
-  const at = nextRoundAt(state.revocationRounds.get(key), clock.now());
-  state.revocationRounds.set(key, at);
+  const at = dueAt ?? nextRoundAt(state.revocationRounds.get(key), clock.now());
+  if (dueAt === undefined) state.revocationRounds.set(key, at);
   const annotations = { [ANNOTATIONS.restartAt]: new Date(at).toISOString() };
   for (const { metadata } of unmarked) {
     const ref = { resource: resources.pods, namespace: cluster.namespace, name: metadata.name };

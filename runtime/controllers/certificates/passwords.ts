@@ -9,7 +9,7 @@ import { resources } from '../../ports/kube.ts';
 import { type ClusterName, FIELD_MANAGER } from '../context.ts';
 import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
 import { DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
-import { revokeAndEndWatches } from './end-watches.ts';
+import { markPods } from './end-watches.ts';
 import { writeInUseSecret } from './in-use-secrets.ts';
 
 /**
@@ -71,10 +71,10 @@ export const enableAuth = async (stepCtx: StepContext): Promise<Outcome> => {
     );
     await ignoreAlreadyDone(client.roleAdd('root', { signal }), 'RoleExists');
     await client.userGrantRole('root', 'root', { signal });
-    const enable = (): Promise<void> => client.authEnable({ signal });
     // Watches that were opened without a login would go on. A new cluster has had no clients yet.
-    const hasClients = stepCtx.decision.clusterState.occupied.some(({ serving }) => serving);
-    await (hasClients ? revokeAndEndWatches(ctx, clusterName(stepCtx), enable, signal) : enable());
+    if (stepCtx.decision.clusterState.occupied.some(({ serving }) => serving))
+      await markPods(ctx, clusterName(stepCtx), signal, ctx.clock.now());
+    await client.authEnable({ signal });
     await patchQuorumStatus(stepCtx, { authEnabled: true });
   });
 };

@@ -99,8 +99,8 @@ export const generatedPeerScenarios: readonly Scenario[] = [
   },
   {
     name: 'restarts each of two members once for the switch to peer TLS',
-    setup: (harness) => bootstrapped(harness, { replicas: 2 }),
-    run: (harness) => startsWith(harness, 'https:'.repeat(2), () => harness.edit(PASSWORDS)),
+    setup: withCertificates({ replicas: 2 }),
+    run: (harness) => startsWith(harness, 'https:'.repeat(2), () => harness.edit(CLIENT_TLS)),
     verify: usesGeneratedCertificate,
     skipCrashes: true,
   },
@@ -175,11 +175,11 @@ export const generatedPeerScenarios: readonly Scenario[] = [
   {
     name: 'undeletes a cluster without peer TLS, and then switches to a generated certificate',
     setup: async (harness) => {
-      await bootstrapped(harness);
+      await withCertificates({})(harness);
       removeNotes(harness);
       await deleteCluster(harness);
     },
-    run: (harness) => startsWith(harness, ROLLOUT, () => harness.apply(PASSWORDS)),
+    run: (harness) => startsWith(harness, ROLLOUT, () => harness.apply(CLIENT_TLS)),
     verify: usesGeneratedCertificate,
   },
   {
