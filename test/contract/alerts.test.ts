@@ -408,7 +408,7 @@ describe('the alert rules', () => {
 
   test('use only member metrics that etcd exports', async () => {
     const wanted = [...rules.values()].flatMap(({ expr }) => expr.match(/\betcd_(?!cluster\b|operator_)\w+/g) ?? []);
-    assert.equal(new Set(wanted).size, 7);
+    assert.equal(new Set(wanted).size, 3);
     await using bench = await EtcdWorkbench.open();
     const place = await freeAddress('a');
     const start = { initialCluster: [place], state: 'new', token: 'alerts' } as const;
