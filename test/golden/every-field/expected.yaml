@@ -164,8 +164,8 @@ metadata:
   annotations:
     cost-center: "42"
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: fbaccb86
-    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"8919a326"}'
+    etcd-operator.cozystack.io/asked: 7a2a2982
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"0756c9aa"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -215,6 +215,15 @@ spec:
                     operator: In
                     values:
                       - ssd
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: etcd
+                    etcd-operator.cozystack.io/cluster: demo
+                topologyKey: kubernetes.io/hostname
+              weight: 100
       automountServiceAccountToken: false
       containers:
         - command:
@@ -464,7 +473,7 @@ metadata:
   annotations:
     cost-center: "42"
     crossplane.io/composition-resource-name: quorum
-    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"8919a326"}'
+    etcd-operator.cozystack.io/rendering: '{"template":2,"pod":"0756c9aa"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator

@@ -39,9 +39,9 @@ status:
       reason: NotReported
       status: Unknown
       type: CertificatesValid
-    - message: The operator has not verified that members enforce spec.tls and spec.auth.
-      reason: NotReported
-      status: Unknown
+    - message: Any process that can reach port 2380 of a member can act as a peer, and read and write data. Members switch to peer TLS once all of them are serving
+      reason: PeersUnprotected
+      status: "True"
       type: Exposed
     - reason: Accepted
       status: "True"

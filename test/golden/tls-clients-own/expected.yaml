@@ -168,8 +168,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: cfc7d7c6
-    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"b87ad16f"}'
+    etcd-operator.cozystack.io/asked: 9f3e7f95
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"40d15247"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -280,6 +280,9 @@ spec:
             - mountPath: /etc/etcd/tls/client
               name: client-tls
               readOnly: true
+            - mountPath: /etc/etcd/tls/peer
+              name: peer-tls
+              readOnly: true
       enableServiceLinks: false
       securityContext:
         fsGroup: 65532
@@ -311,10 +314,16 @@ spec:
           secret:
             defaultMode: 288
             secretName: my-server
+        - name: peer-tls
+          secret:
+            defaultMode: 288
+            secretName: demo-generated-peer
   tls:
     client:
       mutual: false
       secretName: my-server
+    peer:
+      secretName: demo-generated-peer
   version: 3.6.16
   volumeClaimTemplate:
     metadata:
@@ -336,8 +345,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: 00a918a6
-    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"b87ad16f"}'
+    etcd-operator.cozystack.io/asked: 4124f4df
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"40d15247"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -361,8 +370,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: 70a5771a
-    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"b87ad16f"}'
+    etcd-operator.cozystack.io/asked: 8501a4d9
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"40d15247"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -463,7 +472,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
-    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"b87ad16f"}'
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"40d15247"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -487,4 +496,7 @@ spec:
       mutual: false
       serverSecretName: my-server
       source: Secret
+    peer:
+      secretName: demo-generated-peer
+      source: Generated
   version: 3.6.16

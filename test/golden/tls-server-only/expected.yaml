@@ -246,8 +246,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-0
-    etcd-operator.cozystack.io/asked: 3f25874e
-    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"73f4ef82"}'
+    etcd-operator.cozystack.io/asked: 63d0d939
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"d53b0076"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -358,6 +358,9 @@ spec:
             - mountPath: /etc/etcd/tls/client
               name: client-tls
               readOnly: true
+            - mountPath: /etc/etcd/tls/peer
+              name: peer-tls
+              readOnly: true
       enableServiceLinks: false
       securityContext:
         fsGroup: 65532
@@ -389,10 +392,16 @@ spec:
           secret:
             defaultMode: 288
             secretName: demo-server-tls
+        - name: peer-tls
+          secret:
+            defaultMode: 288
+            secretName: demo-generated-peer
   tls:
     client:
       mutual: false
       secretName: demo-server-tls
+    peer:
+      secretName: demo-generated-peer
   version: 3.6.16
   volumeClaimTemplate:
     metadata:
@@ -414,8 +423,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-1
-    etcd-operator.cozystack.io/asked: 3b7f52b6
-    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"73f4ef82"}'
+    etcd-operator.cozystack.io/asked: 2e5a1613
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"d53b0076"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -439,8 +448,8 @@ kind: EtcdMember
 metadata:
   annotations:
     crossplane.io/composition-resource-name: member-2
-    etcd-operator.cozystack.io/asked: 4e374a32
-    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"73f4ef82"}'
+    etcd-operator.cozystack.io/asked: 44859b35
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"d53b0076"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -541,7 +550,7 @@ kind: EtcdQuorum
 metadata:
   annotations:
     crossplane.io/composition-resource-name: quorum
-    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"73f4ef82"}'
+    etcd-operator.cozystack.io/rendering: '{"template":2,"quota":296747008,"pod":"d53b0076"}'
   labels:
     app.kubernetes.io/instance: demo
     app.kubernetes.io/managed-by: etcd-operator
@@ -565,4 +574,7 @@ spec:
       mutual: false
       serverSecretName: demo-server-tls
       source: CertManager
+    peer:
+      secretName: demo-generated-peer
+      source: Generated
   version: 3.6.16
