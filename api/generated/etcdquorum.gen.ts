@@ -2953,6 +2953,10 @@ export interface EtcdQuorumStatus {
    */
   servedSettings?: EtcdQuorumServedSettings;
   /**
+   * As servedSettings, for the revision in trial. If the spec changes again after that revision has proved to work, it becomes the current one. Only the operator may write them.
+   */
+  trialSettings?: object;
+  /**
    * The class that all volumes with data were requested with, set only while the EtcdMembers request another.
    */
   volumeClass?: EtcdQuorumVolumeClass;

@@ -9,8 +9,8 @@ const PROSE_FIELDS: ReadonlySet<string> = new Set([
   ...['seen', 'next', 'description', 'lost', 'removed', 'violations', 'waiting', 'audited'],
 ]);
 
-/** Pods are created from this field, and their annotations may have any of the names above. */
-const TEMPLATE_FIELD = 'servedSettings';
+/** Pods are created from these fields, and their annotations may have any of the names above. */
+const TEMPLATE_FIELDS: ReadonlySet<string> = new Set(['servedSettings', 'trialSettings']);
 
 const clean = (value: unknown, isProse: boolean): unknown => {
   if (typeof value === 'string') return isProse ? withoutControls(value) : value;
@@ -19,7 +19,7 @@ const clean = (value: unknown, isProse: boolean): unknown => {
   return Object.fromEntries(
     Object.entries(value).map(([key, field]) => [
       key,
-      key === TEMPLATE_FIELD ? field : clean(field, isProse || PROSE_FIELDS.has(key)),
+      TEMPLATE_FIELDS.has(key) ? field : clean(field, isProse || PROSE_FIELDS.has(key)),
     ]),
   );
 };

@@ -54,12 +54,13 @@ spec:
         request.subResource != 'status' || request.resource.resource == 'etcdquorums' ||
         dyn(object).?status.orValue({}) == dyn(oldObject).?status.orValue({})
       message: only Crossplane writes this status; change spec instead
-    # The controller creates Pods from this field as well.
+    # The controller creates Pods from these fields as well.
     - expression: >-
         request.subResource != 'status' || request.resource.resource != 'etcdquorums' ||
-        dyn(object).?status.?servedSettings.orValue({}) == dyn(oldObject).?status.?servedSettings.orValue({}) ||
+        dyn(object).?status.?servedSettings.orValue({}) == dyn(oldObject).?status.?servedSettings.orValue({}) &&
+        dyn(object).?status.?trialSettings.orValue({}) == dyn(oldObject).?status.?trialSettings.orValue({}) ||
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed()
-      message: status.servedSettings is a Pod template, so you need permission to create Pods in this namespace to change it
+      message: status.servedSettings and status.trialSettings are Pod templates, so you need permission to create Pods in this namespace to change them
     # Crossplane would keep a field that it does not set, such as `suspend` of a schedule that a policy requires.
     - expression: >-
         request.resource.resource == 'etcdclusters' ||

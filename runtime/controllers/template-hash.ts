@@ -40,8 +40,8 @@ export const templateHash: Hash = hashOf(({ template: { spec, metadata }, option
 }));
 
 /**
- * Hashes what takes effect only in a new Pod. The computation may change between versions, because this hash is
- * compared only when `templateHash` differs, to decide whether the change requires a restart.
+ * Hashes what takes effect only in a new Pod. This hash identifies a revision, so another computation would start a
+ * rollout in every cluster. test/upgrade/frozen.test.ts guards it.
  */
 export const restartHash: Hash = hashOf(restartRelevantSpec);
 

@@ -12,6 +12,7 @@ import {
 import * as events from './report/step-events.ts';
 import type { Installation } from './store/installation.ts';
 import {
+  replacedForUpdate,
   type Successors,
   successorsOfCluster,
   successorsOfMetadata,
@@ -70,7 +71,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   DeletePods: {
     ...DEFAULTS,
     event: events.deletePods,
-    successors: (s, step) => successorsOfRestart(s, restartedByChoice(step)),
+    successors: (s, step) => successorsOfRestart(s, restartedByChoice(step) ?? replacedForUpdate(s, step)),
     departure: (s, step) => departureOfPods(s, [restartedByChoice(step)]),
   },
 
@@ -126,6 +127,8 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   CheckImage: DEFAULTS,
   RecordTrial: {
     ...DEFAULTS,
+    // Each of its filler entries has a deadline, and their number depends on the spec.
+    timeoutMs: undefined,
     reportsStatus: true,
     successors: successorsOfTrial,
     departure: (s, { starts }) => departureOfMember(s, starts),

@@ -19,7 +19,7 @@ import { allPods } from './pods/member-predicates.ts';
 import { isQuotaExceeded } from './pods/resource-quota.ts';
 import { refuseCutOver } from './restore/in-place.ts';
 import { REVISION_BUMP, seedPod } from './restore/seeding.ts';
-import { runsRevision, withCurrentRevision } from './rollout/state/revision.ts';
+import { isOutdated, runsRevision, withCurrentRevision } from './rollout/state/revision.ts';
 import { isUnderWay } from './rollout/state/rollout.ts';
 import { metadataRecord } from './rollout/state/template-metadata.ts';
 import type { Installation } from './store/installation.ts';
@@ -101,6 +101,17 @@ export const successorsOfRestart = (s: ClusterState, old: ObjectName | undefined
   const slot = old && s.occupied.find(({ pod }) => pod?.uid === old.uid);
   return slot && successorsOfSlot(s, slot);
 };
+
+/** A Pod that is down and makes way for the update revision. If that is refused, the same Pod would come back, forever. */
+export const replacedForUpdate = (
+  { occupied, rollout }: ClusterState,
+  step: StepOf<'DeletePods'>,
+): ObjectName | undefined =>
+  (step.reason === 'Restarting' ? step.pods : []).find(({ uid }) =>
+    occupied.some(
+      (slot) => slot.pod?.uid === uid && isOutdated(slot) && slot.member.restartHash === rollout?.update.restartHash,
+    ),
+  );
 
 const asWritten = ({ observed }: ClusterState, { member }: Slot): ObservedMember =>
   observed.members.find(({ name }) => name === member.name) ?? member;

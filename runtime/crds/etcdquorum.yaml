@@ -1205,6 +1205,12 @@ spec:
                     metadata: {type: object, x-kubernetes-preserve-unknown-fields: true, description: 'As spec.template.metadata of an EtcdMember, without the label that names the member.'}
                     previousMetadata: {type: object, x-kubernetes-preserve-unknown-fields: true, description: 'What metadata has replaced, until a Pod that was created with it serves.'}
                     helperTemplate: {type: object, x-kubernetes-preserve-unknown-fields: true, description: As spec.helperTemplate of an EtcdMember.}
+                trialSettings:
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                  description: >-
+                    As servedSettings, for the revision in trial. If the spec changes again after that revision has proved
+                    to work, it becomes the current one. Only the operator may write them.
                 volumeClass:
                   type: object
                   description: >-

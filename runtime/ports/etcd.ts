@@ -241,6 +241,8 @@ export type EtcdMemberClient = {
   checkPassword(name: string, password: string, call?: EtcdCall): Promise<EtcdPasswordCheck>;
   /** Whether the member refuses to list the roles for a client that is no user. Default deadline 2 s. */
   checksPermissions(call?: EtcdCall): Promise<boolean>;
+  /** Commits this many Raft entries that change nothing. The deadline, by default 2 s, applies to each. */
+  commitFiller(count: number, call?: EtcdCall): Promise<void>;
   /** Succeeds if the user already has the role. */
   userGrantRole(name: string, role: string, call?: EtcdCall): Promise<void>;
   userRevokeRole(name: string, role: string, call?: EtcdCall): Promise<void>;

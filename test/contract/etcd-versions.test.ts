@@ -43,6 +43,30 @@ async function openMember() {
 }
 
 describe('etcd minor versions', { concurrency: true }, () => {
+  test('3.7 starts on the log of a member that has run 3.5 only after filler entries', async () => {
+    const [v35 = '', v36 = '', v37 = ''] = memberEtcdVersions;
+    await using member = await openMember();
+    const first = await member.bootstrap(v35);
+    await first.waitForLine(/set initial cluster version/);
+    await eventually(() => member.client.put('key', 'of 3.5'));
+    await first.stop();
+    const second = await member.restart(v36);
+    await member.reports(v36);
+    await second.stop();
+    const crashed = await member.restart(v37);
+    await crashed.waitForLine(/unmarshal should never fail/);
+    await crashed.exited;
+
+    const third = await member.restart(v36);
+    await member.reports(v36);
+    await member.client.commitFiller(10_001);
+    await third.waitForLine(/saved snapshot/);
+    await third.stop();
+    await member.restart(v37);
+    await member.reports(v37);
+    assert.deepEqual([await member.client.countKeys(0n), (await member.client.status()).revision], [1n, 2n]);
+  });
+
   for (const [older, newer] of pairs) {
     test(`${older} is upgraded to ${newer} and downgraded again, and keeps its data`, async () => {
       assert.deepEqual(

@@ -1037,6 +1037,12 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
           if (enabled) commit(cluster, {});
           return enabled ? 'onForRoot' : 'off';
         }),
+      commitFiller: (_count, call) =>
+        perform(read('commitFiller', call), [], (process, refuse) => {
+          admit(process, endpoint, { admin: true, quorum: true }, refuse);
+          commit(process.data.cluster, {});
+          settle(process.data.cluster);
+        }),
       checksPermissions: (call) =>
         perform(read('checksPermissions', call), [], (process, refuse) => {
           requireServing(process, { quorum: true }, refuse);

@@ -55,7 +55,7 @@ const bundleTests = [
 /** Slow unit tests, which get a process each. They start slowest first, so that no CPU is idle at the end. */
 const slowestUnitTests = ['test/controllers/scenarios-*.test.ts'];
 const slowUnitTests = [
-  'test/controllers/{advice/advice,bad-commits/table,members/blame,random-faults,many-clusters,slow-platform}.test.ts',
+  'test/controllers/{advice/advice,bad-commits/table,members/blame,random-faults,sequences/sequences,many-clusters,slow-platform}.test.ts',
   'test/{model,scenarios}/*.test.ts',
 ];
 

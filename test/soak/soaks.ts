@@ -1,4 +1,5 @@
 /** The tests that `npm run soak` runs. Each is the long version of a test in `npm test`. */
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,6 +12,7 @@ import { allCrashPoints, runScenario, type ScenarioResult } from '../controllers
 import { checkRandomFaults, STORAGE_KINDS } from '../controllers/random-faults.ts';
 import type { Scenario } from '../controllers/scenario.ts';
 import { scenarios } from '../controllers/scenarios.ts';
+import { checkSequences } from '../controllers/sequences/run-sequence.ts';
 import { checkRandomEdits, EDIT_STORAGE_KINDS as STORAGES } from '../controllers/status/plan-predictions.ts';
 import { VARIANTS } from '../e2e/variants.ts';
 import { explore as exploreModel, type Sweep } from '../model/explorer.ts';
@@ -60,6 +62,12 @@ const edits: Soak = {
     const { what, rest } = parseCaseName(name, STORAGES);
     await checkRandomEdits(what, numberIn(rest), EDITS);
   },
+};
+
+const sequences: Soak = {
+  what: 'random sequences of commits and events, as in test/controllers/sequences',
+  cases: (seed) => seeded(['sequence'], seed),
+  run: async (name) => checkSequences(numberIn(parseCaseName(name, ['sequence']).rest), 1),
 };
 
 const weathers = Object.keys(WALK_PROFILES) as (keyof typeof WALK_PROFILES)[];
@@ -212,4 +220,17 @@ const life: Soak = {
   },
 };
 
-export const soaks: Soaks = { days, edits, walks, deaths, model, properties, archive, kills, chaos, control, life };
+export const soaks: Soaks = {
+  days,
+  edits,
+  sequences,
+  walks,
+  deaths,
+  model,
+  properties,
+  archive,
+  kills,
+  chaos,
+  control,
+  life,
+};

@@ -96,6 +96,9 @@ export const openSession = (endpoint: EtcdEndpoint, options: MemberClientOptions
 export const createMemberClient = (endpoint: EtcdEndpoint, options: MemberClientOptions = {}): EtcdMemberClient =>
   createSessionClient(openSession(endpoint, options));
 
+/** Small enough for the clients' own writes to get their turn in between. */
+const FILLER_BATCH = 100;
+
 export const createSessionClient = (session: OpenSession): EtcdMemberClient => {
   const { url } = session;
 
@@ -188,6 +191,12 @@ export const createSessionClient = (session: OpenSession): EtcdMemberClient => {
         }
         throw failure;
       }
+    },
+    commitFiller: async (count, call) => {
+      // etcd sends this request through Raft, and syncs the log once for those that arrive together.
+      const commit = () => send(read('commitFiller', call), ['Auth', 'AuthStatus'], {}, () => undefined);
+      for (let left = count; left > 0; left -= FILLER_BATCH)
+        await Promise.all(Array.from({ length: Math.min(left, FILLER_BATCH) }, commit));
     },
     checksPermissions: (call) =>
       send({ ...read('checksPermissions', call), anonymous: true }, ['Auth', 'RoleList'], {}, () => false).catch(

@@ -92,7 +92,7 @@ const on = (...values: string[]): NodeSelectorTerm => ({
 });
 
 describe('the nodes that can mount a volume', () => {
-  const cases: [string, Options, string, ObservedNode, { nodeName: string }?][] = [
+  const cases: [string, Options, string, ObservedNode, object?][] = [
     [
       'a local volume has the state of its node',
       { nodes: [node('n1', 'Unknown'), node('n2', 'True')], terms: [on('n1')] },
@@ -130,6 +130,7 @@ describe('the nodes that can mount a volume', () => {
       },
       'node a',
       notReady,
+      { isZonal: true },
     ],
     [
       'a volume without node affinity can be mounted anywhere',

@@ -225,7 +225,7 @@ export const observeVolumeNode = async (
     const nodeName = nodes.length === 1 ? nodes[0]?.metadata?.name : undefined;
     return known({
       name: `node ${names}`,
-      ...omitUndefined({ nodeName }),
+      ...omitUndefined({ nodeName, isZonal: isZonal || undefined }),
       node: pickHealthiestNode(nodes.flatMap((node) => observedNode(node) ?? [])),
     });
   } catch (error) {

@@ -1,10 +1,12 @@
 /** Executes the steps that try new settings: the image check, and the record of who gets them first. */
+
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { classify } from '../../core/cluster/state.ts';
 import type { StepOf } from '../../core/cluster/steps.ts';
 import { imageCheckPod } from '../../core/pods/image-check-pod.ts';
 import { isRejection, resources } from '../../ports/kube.ts';
 import { clusterKey } from '../context.ts';
+import { callFirstAccepting, verifiedClients } from '../member-calls.ts';
 import { clearRequestAnnotation } from '../members/requests.ts';
 import { createIfAbsent, DONE, type Outcome, patchQuorumStatus, type StepContext } from '../writes.ts';
 
@@ -34,11 +36,17 @@ export const checkImage = async (stepCtx: StepContext, step: StepOf<'CheckImage'
 
 export const recordTrial = async (
   stepCtx: StepContext,
-  { field, trial, askedBy }: StepOf<'RecordTrial'>,
+  { field, trial, askedBy, fillerEntries }: StepOf<'RecordTrial'>,
 ): Promise<Outcome> => {
   const { observed } = stepCtx;
   if (observed.quorum === undefined) return DONE;
   if (askedBy !== undefined) await clearRequestAnnotation(stepCtx, askedBy, 'retry');
+  if (fillerEntries !== undefined) {
+    const outcome = await callFirstAccepting(verifiedClients(stepCtx), (client) =>
+      client.commitFiller(fillerEntries, { signal: stepCtx.signal }),
+    );
+    if (outcome !== DONE) return outcome;
+  }
   // The record changes the members' settings, and with them the conditions in the same write.
   const quorum = { ...observed.quorum, status: omitUndefined({ ...observed.quorum.status, [field]: trial }) };
   await patchQuorumStatus(stepCtx, { [field]: trial }, classify({ ...observed, quorum }));

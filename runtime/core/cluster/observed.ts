@@ -79,6 +79,8 @@ export type ObservedVolumeNode = {
   readonly name: string;
   /** Undefined unless exactly one node can mount the volume. */
   readonly nodeName?: string | undefined;
+  /** Whether a new node in the same zone could mount it too. */
+  readonly isZonal?: true | undefined;
   readonly node: ObservedNode;
 };
 

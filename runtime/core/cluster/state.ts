@@ -6,6 +6,7 @@
 import { hasPeerURL, incarnationName, seedPodNameFor } from '../../../api/names.ts';
 import type { EtcdMember } from '../../ports/etcd.ts';
 import { assignRevisions } from '../rollout/state/assignment.ts';
+import { withAdvancedRevision } from '../rollout/state/current-revision.ts';
 import { findMetadataChange, type MetadataChange } from '../rollout/state/metadata-change.ts';
 import type { Rollout } from '../rollout/state/rollout.ts';
 import { findRollout } from '../rollout/state/rollout.ts';
@@ -407,10 +408,12 @@ const normalize = (observed: Observed, clusterID: string | undefined): Observed 
 
 export const classify = (gathered: Observed): ClusterState => {
   const clusterID = resolveClusterID(gathered);
-  const observed = normalize(gathered, clusterID);
-  const asWritten = observed.members.map((member) => classifySlot(observed, member, clusterID));
+  const normalized = normalize(gathered, clusterID);
+  const asWritten = normalized.members.map((member) => classifySlot(normalized, member, clusterID));
+  const observed = withAdvancedRevision(normalized, asWritten, clusterID);
   const rollout = findRollout(observed, asWritten, clusterID);
-  const slots = clusterID === undefined ? asWritten : assignRevisions(observed, rollout, asWritten);
+  const metadataChange = findMetadataChange(observed, asWritten);
+  const slots = clusterID === undefined ? asWritten : assignRevisions(observed, rollout, metadataChange, asWritten);
   return {
     observed,
     quorum: observed.quorum,
@@ -420,7 +423,7 @@ export const classify = (gathered: Observed): ClusterState => {
     leaderID: resolveLeader(slots, observed, clusterID),
     trust: buildTrust(observed),
     rollout,
-    metadataChange: findMetadataChange(observed, asWritten),
+    metadataChange,
   };
 };
 

@@ -317,6 +317,8 @@ export type Step =
       readonly starts?: string;
       /** The EtcdMember whose annotation requested a retry. The annotation is removed first. */
       readonly askedBy?: ObjectName;
+      /** This many Raft entries without an effect are committed first, so that every member saves a Raft snapshot. */
+      readonly fillerEntries?: number;
     }
   /** Marks the Pod as outdated whatever the spec says later, and then requests other resources for its etcd. */
   | {

@@ -30,7 +30,8 @@ export const isRedundant = (s: ClusterState, slot: Slot): boolean =>
 
 /** Identifies the settings that decide whether a new member finds room. */
 export const roomFingerprint = (s: Listed): string => {
-  const spec = s.slots[0]?.member.spec;
+  // The slot's revision can change without an edit, for example while a dry run rejects the other one.
+  const spec = s.observed.members[0]?.spec;
   return fingerprint([s.quorum.spec.replicas, spec?.template.spec, spec && volumeRecord(spec)]);
 };
 

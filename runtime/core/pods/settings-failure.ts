@@ -28,7 +28,12 @@ const schedulingFailure = (
     return undefined;
   const { kind, target, since } = s.quorum?.status.operation ?? {};
   const isJoining = kind === 'AddMember' && target === member.name;
-  const isPinned = !isJoining && volume?.phase === 'Bound' && home?.known === true && home.value.nodeName !== undefined;
+  const isPinned =
+    !isJoining &&
+    volume?.phase === 'Bound' &&
+    home?.known === true &&
+    home.value.nodeName !== undefined &&
+    !home.value.isZonal;
   // A surge is abandoned after the same time, which it counts from the start of the operation.
   const waitedMs = s.observed.now - (isJoining && since !== undefined ? Date.parse(since) : pod.createdAt);
   return {

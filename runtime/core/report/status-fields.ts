@@ -63,6 +63,7 @@ const FIELDS = {
   members: DETAIL,
   metadataTrial: DETAIL,
   servedSettings: DETAIL,
+  trialSettings: DETAIL,
   smallestVolumeSize: DETAIL,
   takingOver: DETAIL,
   trial: DETAIL,

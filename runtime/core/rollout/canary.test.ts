@@ -66,7 +66,10 @@ table('the canary that is recorded before a restart', (s) => canariesOf(beforeUp
   'is the member': [{}, 'demo-2 Serving'],
   'may need the change to serve': [{ last: { is: 'unready' } }, 'demo-2 Failing'],
   'is no member that keeps the current revision': [{ last: { is: 'podless' } }, undefined],
-  'is none once there is no way back': [{ update: PEER_TLS, members: [UPDATED, {}, {}] }, undefined],
+  'is the second member, until the end of the soak is on record': [
+    { update: PEER_TLS, members: [UPDATED, {}, {}] },
+    'demo-2 Serving',
+  ],
   'is no member that has its data in memory': [{ last: { isInMemory: true } }, undefined],
   'is that member during an alarm, when no stand-in can join': [
     { last: { isInMemory: true }, alarm: 'NOSPACE a1' },

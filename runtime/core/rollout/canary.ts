@@ -3,6 +3,8 @@
  * record, and the ordinary rules then start, restart or replace the members.
  */
 
+import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { CHANGES } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
@@ -21,6 +23,22 @@ import { canaryState, isUnderWay } from './state/rollout.ts';
 /** How long a running member must have been out of service before the update revision may be meant to repair it. */
 const DOWN_AFTER_MS = 60_000;
 
+/** etcd 3.6's default. It is also more than the entries that a leader keeps for a new member. */
+const SNAPSHOT_COUNT = 10_000;
+
+/**
+ * etcd replays all entries since its last Raft snapshot when it starts, and 3.7 panics on the v2 requests that 3.5 wrote.
+ * A quiet cluster may not have saved a snapshot since it ran 3.5. etcd has no request for one, and does not say when it
+ * saved the last, so the controller commits enough entries to cause one before any member gets 3.7.
+ */
+const fillerEntries = (s: ClusterState, { state, current, update }: Rollout): number | undefined => {
+  const isTo37 =
+    minorOf(current.spec.version) === '3.6' && compareMinors(update.spec.version, current.spec.version) > 0;
+  return state === 'Pending' && isTo37 && s.observed.membership.known
+    ? Math.max(SNAPSHOT_COUNT, current.spec.options?.snapshotCount ?? 0) + 1
+    : undefined;
+};
+
 const recordCanaries = (
   s: ClusterState,
   rollout: Rollout,
@@ -34,6 +52,7 @@ const recordCanaries = (
     why,
     field: 'trial',
     trial: { ...currentTrial(s, rollout), ...before, members: [...canaries] },
+    ...omitUndefined({ fillerEntries: fillerEntries(s, rollout) }),
   };
 };
 
@@ -42,8 +61,10 @@ export const beforeUpdate = (s: ClusterState, slot: Slot): Step | undefined => {
   const { rollout } = s;
   if (rollout === undefined || slot.member.restartHash !== rollout.update.restartHash) return undefined;
   const isPromoted = rollout.state === 'Promoted' || rollout.state === 'Irreversible';
-  // While one of two members restarts, the other does not serve, and the state falls back to Canary.
-  if (isPromoted ? s.occupied.length > 2 : !isUnderWay(rollout)) return undefined;
+  // The end of the soak has to be on record before a second member follows. While one of two members restarts, the other
+  // does not serve, and the state falls back to Canary.
+  if (isPromoted ? rollout.trial.soak?.passed === true && s.occupied.length > 2 : !isUnderWay(rollout))
+    return undefined;
   // The canary for an in-memory member is its stand-in, which offerSettings chooses when it joins.
   const hasStandIn = (slot.hasMemoryStorage || slot.wantsMemoryStorage) && canUseStandIn(s);
   if (hasStandIn || canaryState(rollout, slot) !== undefined) return undefined;

@@ -137,6 +137,8 @@ export const endImageChecks: Rule<Bootstrapped> = {
   isOptional: true,
   whileSuspended: 'skip',
   evaluate: (s) => {
+    // A dry run follows the checks and lasts for one reconcile, so the next one would repeat them.
+    if (s.observed.rejected?.update !== undefined) return undefined;
     const obsolete = podsOf(s.observed.imageChecks ?? []).filter(
       ({ restartHash }) => restartHash !== rolloutToCheck(s)?.update.restartHash,
     );

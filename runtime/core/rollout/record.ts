@@ -19,7 +19,7 @@ import { failureOf, isHalted, isUnderWay, soaksUntil } from './state/rollout.ts'
 import { isWatched, soakOf } from './state/soak.ts';
 import { metadataRecord } from './state/template-metadata.ts';
 
-type RecordField = 'servedSettings' | 'trial' | 'metadataTrial' | 'pendingTLS' | 'memberGenerations';
+type RecordField = 'servedSettings' | 'trial' | 'trialSettings' | 'metadataTrial' | 'pendingTLS' | 'memberGenerations';
 
 type Records = { readonly [Field in RecordField]: EtcdQuorumStatus[Field] | undefined };
 
@@ -150,14 +150,17 @@ const nextTrial = (s: ClusterState): Trial | undefined => {
 
 export const rolloutRecords = (s: ClusterState): Records => {
   const { observed, rollout } = s;
-  const { servedSettings } = s.quorum?.status ?? {};
+  const { servedSettings, trialSettings } = s.quorum?.status ?? {};
   const completed = completedRevision(s);
+  const trial = completed === undefined ? nextTrial(s) : undefined;
   const served = completed === undefined ? servedSettings : toServedSettings(completed, servedSettings);
   const pendingTLS =
     rollout === undefined || rollout.state === 'Pending' || isHalted(rollout) ? unusedTls(observed) : [];
   return {
     servedSettings: served && withInPlaceChanges(s, served),
-    trial: completed === undefined ? nextTrial(s) : undefined,
+    trial,
+    trialSettings:
+      trial && (rollout?.update.restartHash === trial.restartHash ? toServedSettings(rollout.update) : trialSettings),
     metadataTrial: nextMetadataTrial(s),
     pendingTLS: pendingTLS.length === 0 ? undefined : pendingTLS,
     memberGenerations:

@@ -65,6 +65,12 @@ it('keeps a limit that a LimitRange has added, but not one that the spec no long
   assert.notEqual(step(BEFORE).do, 'ResizePod');
 });
 
+it("keeps the requests that an autoscaler's webhook has set, if the change does not touch them", () => {
+  const recommended = { requests: { cpu: '2', memory: '1500Mi' }, limits: BEFORE.limits };
+  const step = stepFor(burstable('100m', '4Gi'), { requested: recommended, actual: recommended }, {}, [], BEFORE);
+  assert.partialDeepStrictEqual(step, { do: 'ResizePod', resources: { ...recommended, limits: { memory: '4Gi' } } });
+});
+
 it('records the canary before it resizes it', () => {
   assert.partialDeepStrictEqual(stepFor(MORE, {}, {}, [], BEFORE, []), { do: 'RecordTrial', starts: 'demo-0' });
 });

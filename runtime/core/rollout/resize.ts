@@ -5,7 +5,7 @@ import { ANNOTATIONS } from '../../../api/names.ts';
 import { RESIZABLE } from '../../../api/restart-part.ts';
 import { compare } from '../../../api/util/quantity.ts';
 import { wait } from '../cluster/hold.ts';
-import type { ObservedPod } from '../cluster/observed.ts';
+import type { ObservedMember, ObservedPod } from '../cluster/observed.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
 import { beforeUpdate } from './canary.ts';
@@ -57,25 +57,25 @@ const takesNothingAway = (from: ResourceRequirements, to: ResourceRequirements):
   everyValue(from, to, (was, is) => compare(is ?? '0', was ?? '0') >= 0);
 
 /**
- * The values that a LimitRange or a webhook added to the Pod, as it would to a new one. They are known only for a Pod
- * that has the settings that last served, or is being resized from them.
+ * What the member's Pod should have. A value that the change does not touch stays as the Pod has it, because a LimitRange
+ * or an autoscaler's webhook may have set it. That is known only for a Pod that has the current revision, or is being
+ * resized from it.
  */
-const addedAtAdmission = ({ rollout }: Listed, { restartHash, resources }: ObservedPod): ResourceRequirements => {
-  if (rollout === undefined || resources === undefined) return {};
-  const { requested, requestedAt } = resources;
-  if (restartHash !== rollout.current.restartHash && requestedAt === undefined) return {};
-  const written = withDefaults(etcdContainer(rollout.current.spec)?.resources);
-  const added = (part: (typeof PARTS)[number]) =>
-    Object.fromEntries(Object.entries(requested[part] ?? {}).filter(([name]) => written[part]?.[name] === undefined));
-  return { requests: added('requests'), limits: added('limits') };
-};
-
-const withAdded = (wanted: ResourceRequirements, added: ResourceRequirements): ResourceRequirements => {
-  const limits = { ...added.limits, ...wanted.limits };
-  return {
-    requests: { ...added.requests, ...wanted.requests },
-    ...(Object.keys(limits).length === 0 ? {} : { limits }),
-  };
+const wantedResources = ({ rollout }: Listed, { spec }: ObservedMember, pod: ObservedPod): ResourceRequirements => {
+  const wanted = withDefaults(etcdContainer(spec)?.resources);
+  const { requested = {}, requestedAt } = pod.resources ?? {};
+  const isFromCurrent = pod.restartHash === rollout?.current.restartHash || requestedAt !== undefined;
+  const revisions = rollout !== undefined && isFromCurrent ? [rollout.current, rollout.update] : [];
+  const [from, to] = revisions.map((revision) => withDefaults(etcdContainer(revision.spec)?.resources));
+  const untouched = (part: (typeof PARTS)[number]) =>
+    Object.entries(requested[part] ?? {}).filter(
+      ([name]) => from && to && isSameAmount(from[part]?.[name], to[part]?.[name]),
+    );
+  const [requests = {}, limits = {}] = PARTS.map((part) => ({
+    ...wanted[part],
+    ...Object.fromEntries(untouched(part)),
+  }));
+  return { requests, ...(Object.keys(limits).length === 0 ? {} : { limits }) };
 };
 
 export const resizeInPlace: Rule<Listed> = {
@@ -88,7 +88,7 @@ export const resizeInPlace: Rule<Listed> = {
     const { pod, member } = slot;
     if (pod.fixedHash === undefined || pod.fixedHash !== member.fixedHash) return undefined;
     const { requested, actual, requestedAt = 0, isInfeasible } = slot.pod.resources;
-    const resources = withAdded(withDefaults(etcdContainer(member.spec)?.resources), addedAtAdmission(s, pod));
+    const resources = wantedResources(s, member, pod);
     if (!everyValue(requested, resources, isSameAmount)) {
       if (!canResize(requested, resources)) return undefined;
       // As in a rollout, a value that stops one member must not reach the next.

@@ -4,7 +4,7 @@ import { quotaOf } from '../../../api/default-quota.ts';
 import { compareMinors, compareVersions, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
-import type { ObservedPod } from '../cluster/observed.ts';
+import type { ObservedMember, ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { isFailing } from '../pods/crash-loop.ts';
@@ -14,7 +14,7 @@ import { needsRolloutToServe } from '../pods/outdated.ts';
 import { oldMemberStatuses } from '../takeover/state/old-members.ts';
 import { hasOutdatedAccess } from './enforcement.ts';
 import { needsPodWithPrevious } from './state/metadata-change.ts';
-import { isOutdated } from './state/revision.ts';
+import { isOutdated, runsRevision } from './state/revision.ts';
 import { failureOf, type Rollout, soaksUntil } from './state/rollout.ts';
 
 /**
@@ -39,13 +39,19 @@ export const hasOutdatedTrust = (s: ClusterState, slot: Slot): boolean => {
 export const awaitsRestart = (s: ClusterState, slot: Slot): boolean =>
   isOutdated(slot) || hasOutdatedTrust(s, slot) || hasOutdatedAccess(s, slot);
 
+const lastVersion = ({ clusterID }: ClusterState, { status }: ObservedMember): string | undefined =>
+  status.clusterID === clusterID ? status.version : undefined;
+
 /**
  * The version that members run, or `lowest-highest` if they differ, as in the status. This includes the old members of
  * a takeover, because a 3.6 member would permanently crash those on 3.4.
  */
 export const runningVersions = (s: ClusterState): string | undefined => {
   const versions = [
-    ...s.occupied.flatMap(({ pod }) => (pod?.etcd.known === true ? [pod.etcd.value.version] : [])),
+    // A member that is down still has the data of the version that it last ran, and may come back with it.
+    ...s.occupied.flatMap(({ pod, member }) =>
+      pod?.etcd.known === true ? pod.etcd.value.version : (lastVersion(s, member) ?? []),
+    ),
     ...oldMemberStatuses(s).flatMap(({ answer: status }) => (status === undefined ? [] : [status.version])),
   ].toSorted(compareVersions);
   const [lowest] = versions;
@@ -95,18 +101,27 @@ export const isMigrating = (s: ClusterState, version: string): boolean =>
       compareMinors(pod.etcd.value.storageVersion, pod.etcd.value.version) < 0,
   );
 
-/** Whether this is the member that has failed with the update revision, and it gives the others no vote that they need. */
-const hangsWithFailedSettings = (s: ClusterState, slot: Slot): boolean =>
-  failureOf(s.rollout)?.member === slot.member.name &&
-  !slot.serving &&
-  (slot.pod?.etcd.known !== true || s.occupied.every((other) => other === slot || other.serving));
+/**
+ * Whether the Pod runs without serving, has another revision than the current one, and gives the others no vote that they
+ * need. It takes no record to know that, so a revert or a further commit changes nothing about it.
+ */
+const hangsWithOtherRevision = (s: ClusterState, slot: Slot): boolean => {
+  const current = s.quorum?.status.servedSettings;
+  return (
+    current !== undefined &&
+    !runsRevision(slot, current) &&
+    !slot.serving &&
+    (slot.pod?.host?.is ?? 'ready') === 'ready' &&
+    (slot.pod?.etcd.known !== true || s.occupied.every((other) => other === slot || other.serving))
+  );
+};
 
 /** Any other member that runs but is unresponsive is left alone, because the others may need its vote. */
 const isDownWithWrongSettings = (s: ClusterState, slot: Slot, { container }: ObservedPod): boolean => {
   if (needsPodWithPrevious(s.metadataChange, slot)) return true;
   // A Pod's CAs are immutable, so a member that crashes on one of them also needs a new Pod.
   const isWrong = isOutdated(slot) || (hasOutdatedTrust(s, slot) && isFailing(container));
-  return isWrong && (container.state !== 'running' || hangsWithFailedSettings(s, slot));
+  return isWrong && (container.state !== 'running' || hangsWithOtherRevision(s, slot));
 };
 
 /** Deletes the Pods that are down with settings that they should no longer have, so that they are recreated at once. */

@@ -10,10 +10,16 @@ import type { Rule } from '../cluster/rule.ts';
 import { named, RETRY_MS } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import { isAction, type Step, type StepOf } from '../cluster/steps.ts';
+import { settingsFailure } from '../pods/settings-failure.ts';
 import { evidenceFor, isExcused } from './blame.ts';
 import { findHarms, type Harm } from './harm.ts';
 import { type Experiment, hasSide, type Trial } from './state/experiment.ts';
-import { isCreatedWithUpdate, type MetadataChange, START_FAILURES } from './state/metadata-change.ts';
+import {
+  isCreatedWithUpdate,
+  type MetadataChange,
+  needsPodWithPrevious,
+  START_FAILURES,
+} from './state/metadata-change.ts';
 import { runsRevision } from './state/revision.ts';
 import type { Failure, Rollout } from './state/rollout.ts';
 import { canaryState } from './state/rollout.ts';
@@ -51,19 +57,23 @@ export const tryAgain = (experiment: Experiment, { reason, inImageCheck }: Failu
 /** What has happened to a member that has the update revision, or is being resized to it. */
 const harmsOfRollout = (s: ClusterState, rollout: Rollout, slot: Slot): readonly Harm[] => {
   const hasUpdate = runsRevision(slot, rollout.update) || slot.pod?.resources?.requestedAt !== undefined;
-  return hasUpdate && canaryState(rollout, slot) !== 'Failing' ? findHarms(s, slot, rollout.trial) : [];
+  const isJudged =
+    hasUpdate && canaryState(rollout, slot) !== 'Failing' && !needsPodWithPrevious(s.metadataChange, slot);
+  return isJudged ? findHarms(s, slot, rollout.trial) : [];
 };
 
-/** A Pod that a rollout has created got its metadata together with the update revision, and is judged with that. */
+/**
+ * A Pod that a rollout has created has both changes. If it cannot start, it first goes without the metadata, and any
+ * other harm counts against the update revision.
+ */
 const harmsOfMetadata = (s: ClusterState, change: MetadataChange, slot: Slot): readonly Harm[] => {
-  if (s.rollout !== undefined && runsRevision(slot, s.rollout.update)) return [];
   const { trial, state } = change;
-  if (state === 'Soaking') {
-    // A label reaches neither the disk nor the database.
-    return isWatched(trial.soak, slot) ? findHarms(s, slot, trial).filter(({ lingers }) => !lingers) : [];
-  }
+  const hasUpdate = s.rollout !== undefined && runsRevision(slot, s.rollout.update);
+  // A label reaches neither the disk nor the database.
+  if (state === 'Soaking' && isWatched(trial.soak, slot) && !hasUpdate)
+    return findHarms(s, slot, trial).filter(({ lingers }) => !lingers);
   const harms = isCreatedWithUpdate(change, slot) ? findHarms(s, slot, {}) : [];
-  return harms.filter(({ reason }) => START_FAILURES.includes(reason));
+  return harms.filter(({ reason }) => START_FAILURES.includes(reason) && !(hasUpdate && slot.pod?.verifiedContainer));
 };
 
 const suspect = (
@@ -93,7 +103,7 @@ const conclude = (experiment: Experiment, suspicion: Suspicion): Step => {
     : recordFailure(experiment, failure);
 };
 
-/** Watches the failed member with its previous settings until it is healthy again, however long that takes. */
+/** Watches the failed member with its previous settings until it is healthy again, or cannot run with them at all. */
 const compare = (s: ClusterState, experiment: Experiment, suspicion: Suspicion): Step => {
   const { field, trial } = experiment;
   const { member, reason, message } = suspicion;
@@ -105,6 +115,13 @@ const compare = (s: ClusterState, experiment: Experiment, suspicion: Suspicion):
   if (same !== undefined && !same.lingers && !suspicion.withBothRevisions) {
     const why = `${member} also fails with ${reason} under the previous settings`;
     return { do: 'RecordTrial', why, field, trial: { ...trial, suspicion: { ...suspicion, withBothRevisions: true } } };
+  }
+  const isCurrentBroken = isBack
+    ? same === undefined && settingsFailure(s, slot)?.isLasting
+    : slot.pod === undefined && s.observed.rejected?.current;
+  if (field === 'trial' && isCurrentBroken) {
+    const why = `${member} cannot run with the previous settings any more`;
+    return recordAttempt(experiment, why, { members: [{ name: member, was: 'Failing' }] });
   }
   const hasServed = evidenceFor(reason).isLate ? soakEnd(trial, slot, s.observed) <= s.observed.now : slot.serving;
   if (isBack && hasServed && !same?.lingers) return conclude(experiment, suspicion);
@@ -132,8 +149,8 @@ export const giveUpSettings: Rule<Bootstrapped> = {
     const { rollout, metadataChange: change } = s;
     const isReversible = rollout !== undefined && rollout.state !== 'Irreversible';
     const results = [
-      isReversible ? evaluateExperiment(s, rollout, (slot) => harmsOfRollout(s, rollout, slot)) : undefined,
       change && evaluateExperiment(s, change, (slot) => harmsOfMetadata(s, change, slot)),
+      isReversible ? evaluateExperiment(s, rollout, (slot) => harmsOfRollout(s, rollout, slot)) : undefined,
     ].filter((result) => result !== undefined);
     return results.find(isAction) ?? results[0];
   },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { ConditionType } from '../../../api/conditions.ts';
-import { IMAGE_CHECK_ROLE, LABELS, PLACEHOLDER_ROLE, ROLE_VOTER } from '../../../api/names.ts';
+import { IMAGE_CHECK_ROLE, LABELS, PLACEHOLDER_ROLE, ROLE_VOTER, SEED_ROLE } from '../../../api/names.ts';
 import { findCondition } from '../../../functions/composing/conditions.ts';
 import type { StoreLocation } from '../../../runtime/core/store/location.ts';
 import { locationName, readLocation } from '../../../runtime/core/store/stores.ts';
@@ -12,7 +12,7 @@ import type { Patch } from '../../bad-commits/row.ts';
 import { mergePatchBetween, type Shape, specBefore } from '../../bad-commits/table.ts';
 import { createHarness, type Harness } from '../harness.ts';
 import { startCertManager } from './certificates.ts';
-import { startPlatform } from './platform.ts';
+import { type PlatformChanges, startPlatform } from './platform.ts';
 import { type Schedules, startSchedules } from './schedules.ts';
 import { refusalOf } from './validation.ts';
 
@@ -25,6 +25,7 @@ const BALLAST = 'x'.repeat(20_000);
 export type Cluster = {
   readonly harness: Harness;
   readonly schedules: Schedules;
+  readonly platform: PlatformChanges;
   readonly original: Patch;
   /** Applies this spec, and returns the API server's refusal if there is one. */
   apply(spec: Patch): string;
@@ -63,11 +64,13 @@ export const startCluster = (name: ClusterName, shape: Shape): Promise<Cluster> 
 /** `prepare` runs before the EtcdCluster is applied. */
 export const startClusterWith = async (original: Patch, prepare: (harness: Harness) => void): Promise<Cluster> => {
   const harness = createHarness();
-  const runPlatform = startPlatform(harness);
+  const platform: PlatformChanges = {};
+  const runPlatform = startPlatform(harness, platform);
   const runCertManager = startCertManager(harness);
   const schedules = startSchedules(harness);
   let applied = original;
   let written: string | undefined;
+  let writtenTo: string | undefined;
   let failingSince: number | undefined;
   let longestGapMs = 0;
 
@@ -75,7 +78,7 @@ export const startClusterWith = async (original: Patch, prepare: (harness: Harne
     harness.pods.filter(
       ({ metadata: { labels = {} } }) =>
         labels[LABELS.member] !== undefined &&
-        ![IMAGE_CHECK_ROLE, PLACEHOLDER_ROLE].includes(labels[LABELS.role] ?? ''),
+        ![IMAGE_CHECK_ROLE, PLACEHOLDER_ROLE, SEED_ROLE].includes(labels[LABELS.role] ?? ''),
     );
 
   /** Like a client of the Service, which reaches only members that serve. */
@@ -95,9 +98,12 @@ export const startClusterWith = async (original: Patch, prepare: (harness: Harne
     });
     const read = await client.get('written').catch(() => 'failed' as const);
     if (read === 'failed') return;
-    assert.equal(read && Buffer.from(read.value).toString(), written, 'the last acknowledged write is intact');
+    const { clusterId } = await client.status();
+    // Only a restore changes the cluster's ID.
+    if (harness.restores.length === 0 || clusterId === writtenTo)
+      assert.equal(read && Buffer.from(read.value).toString(), written, 'the last acknowledged write is intact');
     if ((await client.put('written', String(clock.elapsed())).catch(() => 'failed')) === 'failed') return;
-    [written, failingSince] = [String(clock.elapsed()), undefined];
+    [written, writtenTo, failingSince] = [String(clock.elapsed()), clusterId, undefined];
   };
 
   const step = async (limitMs = QUIET_STEP_MS): Promise<void> => {
@@ -119,6 +125,7 @@ export const startClusterWith = async (original: Patch, prepare: (harness: Harne
   const cluster: Cluster = {
     harness,
     schedules,
+    platform,
     original,
     apply: (spec) => {
       const refusal = refusalOf(harness.etcdCluster, spec);

@@ -60,9 +60,16 @@ export const failureOf = (pod: Pod): PodFailure | undefined => {
 
 const IDLE_CORES = 0.01;
 
+/** Stands for a setting with which etcd runs but cannot reach its peers, such as a TLS version that they refuse. */
+export const ISOLATING_OPTIONS = { maxTxnOps: 777 };
+const isIsolated = (config = ''): boolean => /^max-txn-ops: 777$/m.test(config);
+
 /** Whether a mistake keeps this Pod from serving, now or soon. The fake kubelet evicts it for its ephemeral storage. */
 export const isHarmed = (pod: Pod): boolean =>
-  failureOf(pod) !== undefined || limitOf(pod, 'cpu') < IDLE_CORES || limitOf(pod, 'ephemeral-storage') < MEBIBYTE;
+  failureOf(pod) !== undefined ||
+  isIsolated(pod.metadata?.annotations?.[ANNOTATIONS.config]) ||
+  limitOf(pod, 'cpu') < IDLE_CORES ||
+  limitOf(pod, 'ephemeral-storage') < MEBIBYTE;
 
 const invalidPod = ({ metadata, spec }: Pod): string | undefined => {
   if (Object.keys(metadata?.annotations ?? {}).some((key) => key.endsWith('apparmor.security.beta.kubernetes.io/app')))
@@ -137,9 +144,23 @@ export const putPolicy = (harness: Harness, patch: PolicyPatch | undefined): voi
 
 export const STORAGE_CLASSES = ['standard', 'fast'];
 
+/** How the platform has turned against the Pods that ran so far. */
+export type PlatformChanges = { demandsMemoryLimits?: true; hasOnlyMirror?: true };
+
+export const MIRROR = 'mirror.example.org/etcd';
+
 /** Sets the fakes up, and returns the work that has to be done as time passes. */
-export const startPlatform = (harness: Harness): (() => void) => {
-  const { store, kubelet } = harness;
+export const startPlatform = (harness: Harness, changes: Readonly<PlatformChanges> = {}): (() => void) => {
+  const { store, kubelet, etcd } = harness;
+  const isolated: string[][] = [];
+  const { start } = etcd;
+  etcd.start = (request) => {
+    if (isIsolated(request.configFile)) {
+      isolated.push([request.clientURL ?? '']);
+      etcd.partition(...isolated);
+    }
+    return start(request);
+  };
   store.put(CRDS, POLICY_CRD);
   store.put(resources.etcdpolicies, { metadata: { name: 'default' }, spec: { mode: 'Enforce' } });
   for (const name of Object.keys(SECRETS) as SecretName[]) putSecret(harness, name);
@@ -150,6 +171,13 @@ export const startPlatform = (harness: Harness): (() => void) => {
 
   store.setAdmission((object) => {
     if (object.kind === 'Pod') admitPod(object as never);
+    if (
+      object.kind === 'Pod' &&
+      changes.demandsMemoryLimits &&
+      etcdOf(object as never) &&
+      limitOf(object as never, 'memory') === Infinity
+    )
+      throw new StatusError(403, 'Forbidden', 'failed quota: must specify limits.memory');
     validate(object as never);
   });
 
@@ -180,7 +208,8 @@ export const startPlatform = (harness: Harness): (() => void) => {
   kubelet.failPods((pod) => {
     // The nodes have the image that the members run.
     if (etcdOf(pod)?.image?.startsWith(`${PRIVATE_REPOSITORY}-`) && !isLoginCurrent()) return UNAUTHORIZED;
-    return failureOf(pod);
+    const isGone = changes.hasOnlyMirror && etcdOf(pod)?.image?.startsWith(MIRROR) === false;
+    return isGone && pod.status?.containerStatuses?.[0]?.containerID === undefined ? UNPULLABLE : failureOf(pod);
   });
 
   // The fake Crossplane neither watches these kinds nor calls the functions again after their TTL.

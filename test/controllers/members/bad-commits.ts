@@ -127,19 +127,58 @@ const sequences = {
     assert.match(conditionOf(harness, 'Stalled')?.message ?? '', /spec.resources .* OutOfMemory/);
   }),
 
-  'keeps a higher minor version that may have migrated the data': test({ replicas: 1 }, async (harness) => {
-    harness.edit({ version: '3.7.3', ...LOW_LIMIT });
-    await harness.until((now) => conditionOf(now, 'Stalled')?.reason === 'OutOfMemory', 'the failure is reported');
-    await harness.advance(120_000);
-    assert.match(harness.podOf(0).spec?.containers[0]?.image ?? '', /v3.7.3$/);
-    harness.edit(limits('1Gi'));
-    await harness.settled();
-  }),
+  'keeps a higher minor version that may have migrated the data, and rolls back the rest': test(
+    { replicas: 1 },
+    async (harness) => {
+      harness.edit({ version: '3.7.3', ...LOW_LIMIT });
+      await untilStalled(harness, 120_000);
+      assert.match(conditionOf(harness, 'Stalled')?.message ?? '', /change of spec.resources failed/);
+      assert.match(harness.podOf(0).spec?.containers[0]?.image ?? '', /v3.7.3$/);
+      harness.edit(limits('1Gi'));
+      await harness.settled();
+    },
+  ),
 
   'returns from a higher minor version while the others run the lower one': test({}, async (harness) => {
     harness.edit({ version: '3.7.3', ...LOW_LIMIT });
     await untilStalled(harness, 120_000);
     assert.equal(harness.quorum?.status?.version, '3.6.16');
+  }),
+
+  'waits for a new node for a zonal volume, even if its zone has only one': test({}, async (harness) => {
+    const zone = 'topology.kubernetes.io/zone';
+    const { store, kubelet } = harness;
+    // The fake scheduler takes the value in a volume's affinity for the name of a node.
+    for (const { metadata, ...node } of store.list(resources.nodes))
+      store.put(resources.nodes, {
+        ...node,
+        metadata: { ...metadata, labels: { ...metadata.labels, [zone]: metadata.name } },
+      });
+    for (const volume of store.list(resources.persistentvolumes))
+      store.put(
+        resources.persistentvolumes,
+        JSON.parse(JSON.stringify(volume).replace('kubernetes.io/hostname', zone)),
+      );
+    const isLarge = ({ spec }: Pod): boolean => spec?.containers[0]?.resources?.requests?.memory === '32Gi';
+    kubelet.failPods((pod) => (isLarge(pod) ? { unschedulable: true } : undefined));
+    harness.edit({ resources: { requests: { memory: '32Gi' } } });
+    await harness.advance(150_000);
+    kubelet.failPods(undefined);
+    await harness.until(({ pods }) => pods.length === 3 && pods.every(isLarge), 'all members are updated');
+    await harness.settled();
+  }),
+
+  'commits filler entries once, before the first member gets etcd 3.7': test({}, async (harness) => {
+    const fillers = () => harness.etcd.calls.filter(({ operation }) => operation === 'commitFiller').length;
+    harness.edit({ version: '3.6.17' });
+    await harness.until(({ quorum }) => quorum?.status?.version === '3.6.17', 'the patch release runs');
+    await harness.settled();
+    assert.equal(fillers(), 0);
+    harness.edit({ version: '3.7.3' });
+    await harness.until(({ quorum }) => quorum?.status?.version?.endsWith('3.7.3') === true, 'a member runs 3.7');
+    assert.equal(fillers(), 1);
+    await harness.settled();
+    assert.equal(fillers(), 1);
   }),
 
   'starts the rollout by itself once the image can be pulled': test({}, async (harness) => {

@@ -89,7 +89,8 @@ export const generatedPeerScenarios: readonly Scenario[] = [
     name: 'switches the peers to a generated certificate when passwords are enabled, and keeps it when they are disabled',
     setup: bootstrapped,
     run: (harness) =>
-      startsWith(harness, 'https:'.repeat(3), async () => {
+      // The second rollout ends the watches that were opened without a login.
+      startsWith(harness, 'https:'.repeat(6), async () => {
         harness.edit(PASSWORDS);
         await untilSwitched(harness);
         harness.edit({ auth: { enabled: false } });

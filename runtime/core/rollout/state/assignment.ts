@@ -3,7 +3,9 @@
  * restarts, replacements and scaling see one spec for each member and need not know about revisions.
  */
 
+import { quotaOf } from '../../../../api/default-quota.ts';
 import type { Observed } from '../../cluster/observed.ts';
+import { type MetadataChange, previousMetadataOf, returnsToPrevious } from './metadata-change.ts';
 import type { RevisionSlot } from './revision.ts';
 import { runsRevision, withCurrentRevision } from './revision.ts';
 import type { Rollout } from './rollout.ts';
@@ -26,10 +28,15 @@ const nextToStart = (rollout: Rollout, slots: readonly RevisionSlot[]): Revision
   return canary ?? (rollout.state === 'Promoted' ? podless[0] : undefined);
 };
 
-/** Restored data is verified with the spec's version and quota, and may need them. */
-const isBeingRestored = ({ quorum }: Observed, { member }: RevisionSlot): boolean => {
+/**
+ * Restored data is verified with the spec's version and quota, and may need them. Otherwise a restore in place keeps the
+ * current revision, because its member is the only one that runs. A recovery has no service to lose.
+ */
+const isBeingRestored = ({ quorum }: Observed, { current, update }: Rollout, { member }: RevisionSlot): boolean => {
   const { operation, restoring } = quorum?.status ?? {};
-  return member.name === (operation?.kind === 'RecoverQuorum' ? operation.target : restoring?.target);
+  if (operation?.kind === 'RecoverQuorum') return member.name === operation.target;
+  const mayNeedUpdate = update.spec.version !== current.spec.version || quotaOf(update.spec) > quotaOf(current.spec);
+  return mayNeedUpdate && member.name === restoring?.target;
 };
 
 /** The update revision cannot make things worse for such a member, and may be meant to repair it. */
@@ -40,7 +47,7 @@ const isDownWithCurrent = (observed: Observed, rollout: Rollout, slot: RevisionS
 
 const getsUpdate = (observed: Observed, rollout: Rollout, slots: readonly RevisionSlot[], slot: RevisionSlot) => {
   const { pod, incarnation, member } = slot;
-  if (isBeingRestored(observed, slot) || isDownWithCurrent(observed, rollout, slot)) return true;
+  if (isBeingRestored(observed, rollout, slot) || isDownWithCurrent(observed, rollout, slot)) return true;
   // A running member gets the update revision so that rollOut sees it as outdated. This alone restarts nothing. One whose
   // etcd is not running keeps its revision, because remakeOutdatedPods would replace its Pod at once.
   if (pod !== undefined) return pod.deleting || pod.container.state === 'running' || runsRevision(slot, member);
@@ -72,10 +79,19 @@ const chooseRevision = (
   }
 };
 
+/** Labels and annotations are judged by themselves, so the update revision does not bring back those that have failed. */
+const withoutFailedMetadata = <S extends RevisionSlot>(slot: S, change: MetadataChange | undefined): S => {
+  if (change === undefined || !returnsToPrevious(change, slot)) return slot;
+  const { spec } = slot.member;
+  const template = { ...spec.template, metadata: previousMetadataOf(change, slot) };
+  return { ...slot, member: { ...slot.member, spec: { ...spec, template } } };
+};
+
 /** Replaces the spec of each member whose next Pod gets the current revision. */
 export const assignRevisions = <S extends RevisionSlot>(
   observed: Observed,
   rollout: Rollout | undefined,
+  metadataChange: MetadataChange | undefined,
   slots: readonly S[],
 ): readonly S[] => {
   const served = observed.quorum?.status.servedSettings;
@@ -83,6 +99,6 @@ export const assignRevisions = <S extends RevisionSlot>(
   return slots.map((slot) =>
     chooseRevision(observed, rollout, slots, slot) === 'current'
       ? { ...slot, member: withCurrentRevision(observed, slot, served) }
-      : slot,
+      : withoutFailedMetadata(slot, metadataChange),
   );
 };

@@ -63,12 +63,21 @@ const isOnCurrentMinor = ({ member: { status }, pod }: RevisionSlot, current: Ob
 };
 
 /** etcd migrates its data once all members have run a higher minor version. */
-const mayHaveMigrated = ({ current, update }: Revisions, slots: readonly RevisionSlot[], clusterID: string): boolean =>
+export const mayHaveMigrated = (
+  { current, update }: Revisions,
+  slots: readonly RevisionSlot[],
+  clusterID: string,
+): boolean =>
   compareMinors(update.spec.version, current.spec.version) > 0 &&
   !slots.some((slot) => isOnCurrentMinor(slot, current, clusterID));
 
+/** Whether a member that is down now has served with the update revision, and with it switched to TLS. */
+const hasServedWithTls = ({ current, trial }: Experiment, slots: readonly RevisionSlot[]): boolean =>
+  trial.soak?.passed === true ||
+  (current.spec.tls?.peer === undefined && slots.some(({ member }) => member.volumes.some(({ peerTls }) => peerTls)));
+
 /** The first state that applies. */
-const findState = (
+export const findState = (
   observed: Observed,
   experiment: Experiment,
   slots: readonly RevisionSlot[],
@@ -82,7 +91,7 @@ const findState = (
   if (trial.failure !== undefined) return { state: 'RolledBack', failure: trial.failure };
   if (trial.suspicion !== undefined) return { state: 'Comparing', failure: trial.suspicion };
   // Once the members switch to TLS, one without it can no longer reach them.
-  if (isServed && !usesTlsAlike(current.spec, update.spec))
+  if ((isServed || hasServedWithTls(experiment, slots)) && !usesTlsAlike(current.spec, update.spec))
     return { state: 'Irreversible', ...omitUndefined({ until }) };
   const isTooSmall = exceedsQuota(experiment, slots) || exceededCpuLimit(observed) !== undefined;
   if (observed.rejected?.update !== undefined || lacksNewInput(observed) || isTooSmall) return { state: 'Blocked' };

@@ -1,0 +1,43 @@
+/** Sequences that once ended badly, and a few random ones. `npm run soak -- sequences` runs many more. */
+import assert from 'node:assert/strict';
+import type { Cases } from '../../in-worker.ts';
+import { MISTAKES } from './actions.ts';
+import { checkSequences, type Move, runSequence, type Sequence } from './run-sequence.ts';
+
+const mistake = (name: RegExp, seconds: number): Move => {
+  const index = MISTAKES.findIndex((row) => name.test(row.name));
+  assert.ok(index >= 0, `no mistake matches ${name}`);
+  return ['mistake', index, seconds];
+};
+
+const CRASH = /^options.autoCompactionRetention/;
+const SIDECAR = /sidecar that cannot start/;
+const EVICTION = /ephemeral storage/;
+
+const three = (...moves: Move[]): Sequence => ({ shape: { replicas: 3, isInMemory: false }, version: '3.5.35', moves });
+const one = (...moves: Move[]): Sequence => ({ ...three(...moves), shape: { replicas: 1, isInMemory: false } });
+
+const KNOWN: Readonly<Record<string, Sequence>> = {
+  'a revert while the canary runs but never serves': three(mistake(/never serves/, 60), ['revert', 0, 0]),
+  'an upgrade during an upgrade': three(['upgrade', 0, 10], ['upgrade', 0, 0]),
+  'a crash of the canary under a new quota': three(['demandLimits', 0, 15], ['evictPod', 2, 200], ['losePod', 0, 0]),
+  'a crash of the canary after the old image is gone': three(['removeImage', 0, 15], ['killEtcd', 2, 0]),
+  'an upgrade whose Pods are refused': three(mistake(/^priorityClassName/, 0), ['upgrade', 0, 0]),
+  'a typo while TLS is being turned on': three(['tls', 0, 44], mistake(CRASH, 200)),
+  'the loss of all Pods while TLS is being turned on': three(['tls', 0, 44], ['loseAllPods', 0, 0]),
+  'a bad annotation during two changes of an option': three(['option', 0, 0], mistake(SIDECAR, 46), ['option', 1, 46]),
+  'a bad annotation during an upgrade': three(['upgrade', 0, 42], mistake(SIDECAR, 50)),
+  'a restore together with a typo': three(['restore', 0, 0], mistake(CRASH, 0)),
+  'an upgrade of one member together with a bad limit': one(mistake(EVICTION, 42), ['upgrade', 0, 42]),
+  'a deleted member while its Pod is refused': three(mistake(/^tolerations/, 46), ['deleteObject', 199, 0]),
+  'a Pod that is refused with the new settings and fails with the old': three(
+    ['killEtcd', 0, 42],
+    ['removeImage', 0, 10],
+    mistake(/CPU that no node has/, 50),
+  ),
+};
+
+export const cases: Cases = new Map([
+  ...Object.entries(KNOWN).map(([name, sequence]) => [name, () => runSequence(sequence)] as const),
+  ['random sequences', () => checkSequences(1, 30)],
+]);
