@@ -13,9 +13,17 @@ import type { Step } from './cluster/steps.ts';
 import { isHold } from './cluster/steps.ts';
 import { evaluateWhileSuspended } from './cluster/suspension.ts';
 
+/** How a rule relates to the others. plan.ts sets this for each phase, and for the rules that differ from theirs. */
+export type Precedence<S extends ClusterState = ClusterState> = {
+  /** Which holds skip the rule. */
+  readonly work: Work;
+  /** What waits while the rule returns a hold, or has a step that fails. */
+  readonly holdsBack: HeldBack | ((s: S, step: Step) => HeldBack);
+};
+
 /** A rule with the defaults of its phase, and with the guards that may replace its step. */
 export type PlannedRule = Rule &
-  Required<Pick<Rule, 'work' | 'holdsBack'>> & {
+  Precedence & {
     readonly name: string;
     readonly guards?: Readonly<Record<string, Guard<ClusterState>>>;
   };

@@ -107,7 +107,6 @@ export const waitForEtcdMembers = (s: ClusterState): Step => {
 };
 
 export const foreignMembers: Rule = {
-  holdsBack: 'OtherMembers',
   whileSuspended: 'report',
   evaluate: (s) => {
     const { quorum, clusterID, occupied, observed } = s;

@@ -27,7 +27,6 @@ export const hasVerifiedMember = ({ members }: Observed): boolean =>
   members.some(({ pods }) => pods.some(isVerifiedStart));
 
 export const deleteCopiedSecrets: Rule = {
-  holdsBack: 'CopiedNamespace',
   whileSuspended: 'act',
   evaluate: ({ observed }) =>
     observed.secretsCopiedFrom === undefined || hasVerifiedMember(observed)

@@ -5,7 +5,7 @@
 
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Hold } from '../cluster/hold.ts';
-import { ALL_BUT_RUNNING, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedAuth } from '../cluster/observed.ts';
 import type { Guard } from '../cluster/rule.ts';
 import { RETRY_MS, type Rule } from '../cluster/rule.ts';
@@ -93,15 +93,11 @@ const holdNewCluster = (s: Recorded, auth: ObservedAuth): Step | undefined => {
   return problem && holdForSecret(s, problem);
 };
 
-const LOCKOUT = ALL_BUT_RUNNING.filter((work) => work !== 'Bootstrap');
-
 /**
  * Requires manual action if etcd rejects every password. The controller then cannot query the members, which must not
  * be mistaken for quorum loss.
  */
 export const checkPassword: Rule<Recorded> = {
-  // A restore into a new cluster goes on during a lockout, because the user may answer it by naming other data.
-  holdsBack: ({ observed }) => (observed.auth?.accepted === 'none' ? LOCKOUT : ['Bootstrap']),
   traits: () => ({ rank: 'cause' }),
   whileSuspended: 'report',
   evaluate: (s) => {

@@ -71,8 +71,6 @@ const holdForCertificates = (s: Recorded, unusable: readonly ObservedCertificate
  */
 export const useCertificates: Rule<Recorded> = {
   whileSuspended: 'report',
-  // The members go on with the copies that they have.
-  holdsBack: ['Bootstrap', 'Rollout'],
   traits: () => ({ rank: 'cause' }),
   evaluate: (s) => {
     const { certificates } = s.observed;
@@ -111,7 +109,6 @@ export const copyGatewayCertificate: Rule<Listed> = {
 };
 
 export const waitForNewCertificates: Rule<Listed> = {
-  holdsBack: ['Rollout'],
   whileSuspended: 'skip',
   evaluate: (s) => {
     const change = currentCaRotation(s);

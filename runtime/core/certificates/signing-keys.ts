@@ -4,7 +4,6 @@
  * restarts must not get a withdrawn one back.
  */
 
-import { NOTHING } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
 import type { Recorded } from '../cluster/state.ts';
 import { holdForSecret } from './secret-hold.ts';
@@ -13,7 +12,6 @@ export const copySigningKeys: Rule<Recorded> = {
   whileSuspended: 'skip',
   // Without the copy, Pods mount the user's Secret.
   isOptional: true,
-  holdsBack: NOTHING,
   evaluate: ({ observed: { signingKeys } }) => {
     if (signingKeys === undefined || signingKeys.copy === 'unavailable') return undefined;
     const isOutdated = signingKeys.keys.some(({ problem, copy }) => problem === undefined && copy !== 'usable');
@@ -23,8 +21,6 @@ export const copySigningKeys: Rule<Recorded> = {
 
 export const checkSigningKey: Rule<Recorded> = {
   whileSuspended: 'report',
-  // A running cluster keeps the current revision, or its copy of the last usable key.
-  holdsBack: ['Bootstrap'],
   traits: () => ({ rank: 'progress', isUnapplied: true }),
   evaluate: (s) => {
     const problem = s.observed.signingKeys?.keys.find(({ isInSpec }) => isInSpec)?.problem;

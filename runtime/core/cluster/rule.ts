@@ -1,7 +1,7 @@
 /** The type of a planner rule, and helpers that all rules share. */
 
 import type { Reason } from '../../../api/reasons.ts';
-import type { HeldBack, Hold, HoldTraits, Work } from './hold.ts';
+import type { Hold, HoldTraits } from './hold.ts';
 import type { HoldReason } from './hold-reasons.ts';
 import type { ClusterState, Slot } from './state.ts';
 import type { ObjectName, Step } from './steps.ts';
@@ -17,10 +17,6 @@ export type Rule<S extends ClusterState = ClusterState> = {
   readonly whileSuspended: 'skip' | 'report' | 'act' | ((step: Step, s: S) => Step | undefined);
   /** Returns a step to execute, a hold if the rule has work that it cannot do now, or nothing. */
   readonly evaluate: (s: S) => Step | undefined;
-  /** Which holds skip this rule. Defaults to the work of its phase. */
-  readonly work?: Work;
-  /** What waits while this rule returns a hold, or has a step that fails. Defaults to what its phase holds back. */
-  readonly holdsBack?: HeldBack | ((s: S, step: Step) => HeldBack);
   /** The traits of this rule's holds, including those that stand for a refused step. */
   readonly traits?: (hold: Hold, s: S) => HoldTraits;
   /** The cluster works without this rule's step, so a refusal of it holds nothing back and never needs the user. */

@@ -14,7 +14,6 @@ export const SUSPENDED = {
 /** Each rule says what it does for a suspended cluster, so this one only reports. */
 export const suspended: Rule = {
   whileSuspended: 'report',
-  holdsBack: 'Suspension',
   evaluate: (s) => (isSuspended(s) ? { do: 'Wait', ...SUSPENDED } : undefined),
 };
 

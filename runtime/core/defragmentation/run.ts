@@ -6,7 +6,6 @@
 import type { EtcdDefragMember } from '../../../api/generated/etcddefrag.gen.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { activeAlarms } from '../cluster/alarms.ts';
-import { CHANGES } from '../cluster/hold.ts';
 import { handOver, ongoingWork } from '../cluster/maintenance.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
 import type { Rule } from '../cluster/rule.ts';
@@ -97,7 +96,6 @@ const hasToWait = (s: Listed): boolean =>
   activeAlarms(s).some(({ alarm }) => alarm === 'CORRUPT');
 
 export const defragment: Rule<Listed> = {
-  holdsBack: CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const defrag = nextDefrag(s.observed.defrags ?? []);

@@ -136,7 +136,6 @@ const releaseMembers = (slots: readonly Slot[]): Step => {
  * member was created for, not its current owner.
  */
 export const deleteCluster: Rule = {
-  holdsBack: 'Deletion',
   whileSuspended: 'act',
   evaluate: (s) => {
     const { namespaceTerminating, etcdCluster } = s.observed;

@@ -10,7 +10,7 @@ import type { RetainedMember } from '../../../api/retained-volume.ts';
 import { needsDowngrade, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Instant, known } from '../cluster/fact.ts';
-import { NOTHING, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import type { ObservedRetained } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Recorded } from '../cluster/state.ts';
@@ -140,7 +140,6 @@ const reassignVolumes = (s: Recorded, retained: readonly ObservedRetained[]): St
 };
 
 export const bringBack: Rule<Recorded> = {
-  holdsBack: 'RetainedVolumes',
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { bootstrap, returning } = s.quorum.status;
@@ -178,7 +177,6 @@ const isExpired =
     !deleting && until !== undefined && until <= now;
 
 export const deleteExpired: Rule = {
-  holdsBack: ({ quorum }) => (quorum === undefined ? 'Deletion' : NOTHING),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { retained, now } = s.observed;

@@ -7,13 +7,12 @@
  */
 
 import { allIsolateAlarms } from '../cluster/alarms.ts';
-import { MEMBERSHIP_AND_CHANGES, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import { type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import { type ClusterState, isListed, type Listed } from '../cluster/state.ts';
 import { podsToPause } from '../members/restart.ts';
 import { allPods } from '../pods/member-predicates.ts';
 import { isArchiving } from '../store/sources.ts';
-import { isPaused } from '../takeover/state/old-members.ts';
 
 /** More than the longest flush interval. A store that is down must not keep a cluster from stopping or serving. */
 export const CLOSE_TIMEOUT_MS = 60_000;
@@ -32,7 +31,6 @@ const isDeleting = ({ quorum, observed: { etcdCluster } }: Listed): boolean =>
   quorum.closeRequested === true && etcdCluster.known && etcdCluster.value.exists && etcdCluster.value.deleting;
 
 export const closeArchive: Rule = {
-  holdsBack: (s) => (isPaused(s) ? 'Pause' : 'Deletion'),
   whileSuspended: 'skip',
   evaluate: (s) => {
     if (!isListed(s) || s.quorum.status.operation !== undefined || allPods(s).every(({ deleting }) => deleting))
@@ -67,7 +65,6 @@ export const closeArchive: Rule = {
 };
 
 export const reopenArchive: Rule<Listed> = {
-  holdsBack: MEMBERSHIP_AND_CHANGES,
   whileSuspended: 'act',
   evaluate: (s) => {
     const { archive, etcdCluster, now } = s.observed;

@@ -4,7 +4,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { describePreviousVolumes, unlistedVolumes } from '../bootstrap/previous-volumes.ts';
 import { allIsolateAlarms } from '../cluster/alarms.ts';
 import { maxOf } from '../cluster/bigints.ts';
-import { NOTHING, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isBootstrapped, isSuspended, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -50,7 +50,6 @@ export const isCheckingVolumes = (s: ClusterState): boolean => {
 
 /** No member starts before the search has succeeded, because some clients connect to members by name. */
 export const searchNewerBackups: Rule<Bootstrapped> = {
-  holdsBack: (s) => (findComparison(s) === undefined ? NOTHING : 'StaleVolumes'),
   traits: () => ({ rank: 'cause' }),
   whileSuspended: 'skip',
   evaluate: (s) => {
@@ -83,7 +82,6 @@ const findQuestion = (s: Bootstrapped): Question | undefined => {
  * stop until the user has decided, which includes asking for a restore in place or a recovery.
  */
 export const stopOlderData: Rule<Bootstrapped> = {
-  holdsBack: 'StaleVolumes',
   traits: () => ({ rank: 'cause' }),
   whileSuspended: 'report',
   evaluate: (s) => {
@@ -122,7 +120,6 @@ const decideAboutBackups = (s: Listed): Step => {
 };
 
 export const compareWithBackups: Rule<Listed> = {
-  holdsBack: 'StaleVolumes',
   traits: () => ({ rank: 'cause' }),
   whileSuspended: 'report',
   evaluate: (s) => {

@@ -4,7 +4,6 @@
  */
 
 import type { EtcdMemberStatus } from '../../ports/etcd.ts';
-import { NOTHING } from '../cluster/hold.ts';
 import type { ObservedPod, WrittenEntries } from '../cluster/observed.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { type Bootstrapped, isHealthyVoter, isLeader } from '../cluster/state.ts';
@@ -41,8 +40,6 @@ const isDue = ({ entries = NO_ENTRIES }: ObservedPod, now: number): boolean =>
 
 /** Commits a no-op entry by rewriting a voter's member list entry unchanged. */
 export const commitEntry: Rule<Bootstrapped> = {
-  work: 'Upkeep',
-  holdsBack: NOTHING,
   whileSuspended: 'skip',
   evaluate: (s) => {
     if (!s.observed.membership.known) return undefined;

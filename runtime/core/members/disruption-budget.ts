@@ -1,5 +1,3 @@
-/** Decides how many voters the PodDisruptionBudget protects. */
-import { NOTHING } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { type ClusterState, type Listed, majority, type Slot, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -16,7 +14,6 @@ const isReadyButUnreachable = ({ entry, pod }: Slot): boolean =>
   entry.known && entry.value?.isLearner === false && pod?.ready === true && !pod.deleting && !pod.etcd.known;
 
 export const setBudget: Rule<Listed> = {
-  holdsBack: NOTHING,
   whileSuspended: lowerOnly,
   evaluate: (s) => {
     const { membership, budget: present } = s.observed;
@@ -45,7 +42,6 @@ export const setBudget: Rule<Listed> = {
  * has verified them. If they alone satisfied the budget, a drain could evict every endpoint in between.
  */
 export const protectLastEndpoint: Rule<Unlisted> = {
-  work: 'Upkeep',
   isOptional: true,
   whileSuspended: 'skip',
   evaluate: ({ observed: { budget, budgetTaken }, occupied, quorum }) => {

@@ -5,7 +5,6 @@
  */
 
 import { incarnationName } from '../../../api/names.ts';
-import { NOTHING } from '../cluster/hold.ts';
 import type { ObservedEarlyVolume } from '../cluster/observed.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
@@ -51,8 +50,6 @@ export const provisionVolumeEarly = (s: ClusterState, learner: Slot | undefined)
 
 /** Deletes early volumes that no member will use, and placeholder Pods that are no longer needed. */
 export const deleteUnusedEarly: Rule = {
-  // Once a deleted cluster has lost its last finalizer, the cleanup would not be retried.
-  holdsBack: ({ slots }) => (slots.some(({ member }) => !member.deleting) ? NOTHING : 'Deletion'),
   whileSuspended: 'act',
   evaluate: (s) => {
     const { early } = s.observed;

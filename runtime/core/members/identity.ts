@@ -4,7 +4,7 @@
  */
 
 import { incarnationName } from '../../../api/names.ts';
-import { ALL_BUT_RUNNING, MEMBERSHIP_AND_CHANGES, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import { staysDiverted } from '../cluster/maintenance.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import { isReplacingData } from '../cluster/seeding-view.ts';
@@ -61,8 +61,6 @@ const stopCopy = (s: ClusterState): Step | undefined => {
 };
 
 export const stopWrongData: Rule<Bootstrapped> = {
-  work: 'Upkeep',
-  holdsBack: (_, step) => (step.do === 'AskHuman' ? 'ForeignData' : ALL_BUT_RUNNING),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const copy = stopCopy(s);
@@ -95,7 +93,6 @@ export const stopWrongData: Rule<Bootstrapped> = {
 };
 
 export const adoptRecords: Rule = {
-  holdsBack: ({ quorum }) => (quorum === undefined ? 'MissingRecords' : ALL_BUT_RUNNING),
   whileSuspended: 'act',
   evaluate: (s) => {
     const { quorum, observed } = s;
@@ -182,7 +179,6 @@ export const lockConfig: Rule<Bootstrapped> = {
 };
 
 export const openToClients: Rule<Bootstrapped> = {
-  holdsBack: MEMBERSHIP_AND_CHANGES,
   whileSuspended: unlessReplacingData,
   evaluate: (s) => {
     if (mayHaveOlderData(s)) return undefined;

@@ -2,14 +2,13 @@
 
 import { hasPeerURL, incarnationName, peerURL } from '../../../api/names.ts';
 import type { EtcdMember } from '../../ports/etcd.ts';
-import { MEMBERSHIP_AND_CHANGES, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import { chooseLeader } from '../cluster/maintenance.ts';
 import type { ObservedPod } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
 import { type Bootstrapped, type ClusterState, isHealthyVoter, isListed, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
-import { isHold } from '../cluster/steps.ts';
 import { activeSurge } from '../cluster/surge.ts';
 import { hasSuspectLeader } from '../hash-check/hash-verdicts.ts';
 import { joiningConfig, peerScheme } from '../pods/member-config.ts';
@@ -266,8 +265,6 @@ const continueRemoval = (
 };
 
 export const continueChange: Rule<Bootstrapped> = {
-  holdsBack: (_, step) =>
-    isHold(step) && step.reason === 'OperationUnknown' ? 'UnknownOperation' : MEMBERSHIP_AND_CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const inFlight = s.quorum.status.operation;

@@ -52,7 +52,6 @@ export const volumesUsePeerTls = (s: ClusterState): boolean | undefined => {
 };
 
 export const waitForPeerProtocol: Rule<Bootstrapped> = {
-  holdsBack: 'MissingRecords',
   whileSuspended: 'skip',
   evaluate: (s) =>
     volumesUsePeerTls(s) === undefined

@@ -6,7 +6,6 @@ import type { Bootstrapped } from '../cluster/state.ts';
 
 /** Without quorum, later rules would take volumes that are still being filled for lost data. */
 export const waitForFiles: Rule<Bootstrapped> = {
-  holdsBack: 'StaleVolumes',
   traits: () => ({ rank: 'cause' }),
   whileSuspended: 'skip',
   evaluate: (s) => {

@@ -2,7 +2,7 @@
 
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { pluralize } from '../../../api/util/pluralize.ts';
-import { CHANGES, NOTHING, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import type { Replacement } from '../cluster/rule.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import { type ClusterState, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
@@ -33,8 +33,6 @@ import { isDown, leaderLast, moveMember, reportNoRoom } from './stand-in.ts';
 
 /** Deletes the Pods and volumes of abandoned operations, which neither the EtcdMember's record nor etcd lists. */
 export const deleteLeftovers: Rule<Listed> = {
-  work: 'Upkeep',
-  holdsBack: NOTHING,
   whileSuspended: 'skip',
   evaluate: (s) => {
     for (const { member, strayPods, strayVolumes } of s.slots) {
@@ -78,8 +76,6 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
 };
 
 export const replaceMember: Rule<Listed> = {
-  // Scaling goes on, because it adds the stand-in that a move waits for.
-  holdsBack: CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const all = replacements(s);
@@ -111,8 +107,6 @@ export const replaceMember: Rule<Listed> = {
  * Reports why a member is not replaced. Follows `scale`, which adds the stand-in that a serving member waits for.
  */
 export const replacementBlocked: Rule<Listed> = {
-  work: 'Membership',
-  holdsBack: CHANGES,
   // A single member cannot be replaced until replicas is raised.
   traits: (_, s) => ({ needsUser: s.occupied.length === 1 }),
   whileSuspended: 'skip',

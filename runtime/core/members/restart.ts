@@ -39,7 +39,6 @@ export const podsToPause = (s: ClusterState): readonly ObjectName[] =>
 
 export const pause: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
-  holdsBack: 'Pause',
   evaluate: (s) => {
     if (!isPaused(s)) return undefined;
     const { operation } = s.quorum.status;
@@ -94,7 +93,6 @@ const mayBeDeleted = (why: string): Hold => ({ ...wait('Restarting', why, RETRY_
  * after a full outage.
  */
 export const recreatePods: Rule<Bootstrapped> = {
-  work: 'Start',
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { namespaceTerminating, etcdCluster } = s.observed;

@@ -321,8 +321,6 @@ const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
 };
 
 export const recoverQuorum: Rule<Bootstrapped> = {
-  work: 'Recovery',
-  holdsBack: 'Recovery',
   traits: ({ reason }) => ({
     rank: 'cause',
     isOutage: true,

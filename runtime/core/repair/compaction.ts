@@ -8,7 +8,7 @@ import { formatBytes } from '../../../api/util/bytes.ts';
 import { activeAlarms, isFragmented, isNearQuota, volumeBytes } from '../cluster/alarms.ts';
 import { maxOf, minOf } from '../cluster/bigints.ts';
 import type { History } from '../cluster/history.ts';
-import { CHANGES, NOTHING, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import { isBusy } from '../cluster/maintenance.ts';
 import { RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
@@ -88,7 +88,6 @@ const compactBehindArchiver = (s: Listed, compaction: Compaction): Step | undefi
 };
 
 export const compactHistory: Rule<Listed> = {
-  holdsBack: NOTHING,
   whileSuspended: 'skip',
   evaluate: (s) => {
     // An open snapshot keeps the freed pages in use, so every step would seem to have freed nothing.
@@ -103,7 +102,6 @@ export const compactHistory: Rule<Listed> = {
 
 /** Shrinks a file that a burst of writes had taken close to its limit before the controller compacted it. */
 export const defragmentCompacted: Rule<Listed> = {
-  holdsBack: CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     if ((s.observed.history?.compacted ?? 0n) === 0n || isBusy(s.observed) || activeAlarms(s).length > 0)

@@ -5,7 +5,7 @@
  */
 
 import { activeAlarms, compareHashes } from '../cluster/alarms.ts';
-import { CHANGES, MEMBERSHIP_AND_CHANGES, wait } from '../cluster/hold.ts';
+import { CHANGES, wait } from '../cluster/hold.ts';
 import { chooseLeader } from '../cluster/maintenance.ts';
 import { named, RETRY_MS, type Replacement, type Rule, withTraits } from '../cluster/rule.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, majority, type Slot } from '../cluster/state.ts';
@@ -103,9 +103,6 @@ const holdAddition = (s: ClusterState, missing: readonly string[]): Step | undef
     : undefined;
 
 export const clearCorruptAlarm: Rule<Listed> = {
-  // Without a majority, a new member would copy the leader and thereby give it one, and a member that restarts would fail
-  // its initial corruption check.
-  holdsBack: MEMBERSHIP_AND_CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const alarms = activeAlarms(s).filter(({ alarm }) => alarm === 'CORRUPT');

@@ -15,7 +15,7 @@ import {
   type Space,
   spaceOf,
 } from '../cluster/alarms.ts';
-import { NOTHING, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import { handOver } from '../cluster/maintenance.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Slot } from '../cluster/state.ts';
@@ -165,8 +165,6 @@ export const withoutSpaceRepairs = (repairs: readonly RepairRecord[]): RepairRec
   repairs.filter(({ cause }) => cause !== 'SpaceFragmented' && cause !== 'SpaceExhausted');
 
 export const clearSpaceAlarm: Rule<Listed> = {
-  // A rollout or an expansion may be what ends the alarm.
-  holdsBack: NOTHING,
   whileSuspended: 'skip',
   evaluate: (s) => {
     if (s.quorum.status.operation !== undefined) return undefined;
@@ -207,7 +205,6 @@ const repairRefused = (s: ClusterState, all: readonly Measured[]): Step | undefi
  * Requests manual action. Follows all rules that could help, such as a rollout that raises the quota.
  */
 export const spaceExhausted: Rule<Listed> = {
-  holdsBack: ['Rollout'],
   whileSuspended: 'skip',
   evaluate: (s) => {
     if (spaceAlarms(s).length === 0) return undefined;

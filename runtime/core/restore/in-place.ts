@@ -224,7 +224,6 @@ const startRestoredMember = (s: ClusterState, record: Restoring): Step => {
 
 /** Runs before the certificate and password rules, so that a bad certificate cannot prevent a rollback. */
 export const restoreInPlace: Rule<Recorded> = {
-  holdsBack: ({ quorum }) => (quorum.status.operation?.kind === 'RestoreInPlace' ? 'RestoreInPlace' : ['Restore']),
   traits: ({ reason }) => ({ needsUser: reason === 'RestoreBlocked' }),
   whileSuspended: 'skip',
   evaluate: (s) => {
@@ -351,7 +350,6 @@ const seedVolume = (s: ClusterState, record: Restoring): Step | undefined => {
  * is running.
  */
 export const prepareRestore: Rule<Listed> = {
-  work: 'Restore',
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { quorum, clusterID, observed } = s;

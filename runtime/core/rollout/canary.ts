@@ -5,7 +5,6 @@
 
 import { compareMinors, minorOf } from '../../../api/upgrade-path.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { CHANGES } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
@@ -174,8 +173,6 @@ const chooseJoining: Choice = (s, rollout) => {
 /** Chooses canaries among the members that no rollout restarts: those that are down, and those that are joining. */
 export const offerSettings: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
-  work: 'Start',
-  holdsBack: CHANGES,
   evaluate: (s) => {
     const { rollout } = s;
     if (!isUnderWay(rollout) || s.quorum.spec.replicas === 0) return undefined;

@@ -5,7 +5,7 @@
 
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { truncateMessage } from '../cluster/conditions.ts';
-import { CHANGES, NOTHING, wait } from '../cluster/hold.ts';
+import { NOTHING, wait } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { named, RETRY_MS } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
@@ -143,8 +143,6 @@ const evaluateExperiment = (s: ClusterState, experiment: Experiment, harmsOf: (s
 
 export const giveUpSettings: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
-  work: 'Start',
-  holdsBack: CHANGES,
   evaluate: (s) => {
     const { rollout, metadataChange: change } = s;
     const isReversible = rollout !== undefined && rollout.state !== 'Irreversible';

@@ -36,7 +36,6 @@ import { SOAK_MS, servedLongEnoughAt } from './state/soak.ts';
 
 /** Gives a stopped member the settings that it should have now, without waiting for the kubelet's back-off. */
 export const remakeOutdatedPods: Rule<Bootstrapped> = {
-  work: 'Start',
   whileSuspended: 'skip',
   evaluate: deleteStoppedOutdatedPods,
 };
@@ -166,7 +165,6 @@ export const rollOut: Rule<Listed> = {
 };
 
 export const waitForMembers: Rule<Listed> = {
-  holdsBack: CHANGES,
   traits: () => ({ rank: 'symptom' }),
   whileSuspended: 'report',
   evaluate: (s) => {

@@ -4,7 +4,7 @@
  */
 
 import type { EtcdMember } from '../../ports/etcd.ts';
-import { ALL_BUT_RUNNING, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import { RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { Recorded } from '../cluster/state.ts';
 import type { Step, StepOf } from '../cluster/steps.ts';
@@ -100,9 +100,6 @@ const refuseCopy = (s: Recorded): Step | undefined => {
 };
 
 export const takeOver: Rule<Recorded> = {
-  // After a rollback, the Pod of a removed learner still has to be deleted.
-  holdsBack: ({ quorum }) => (quorum.status.takingOver === undefined ? 'OtherMembers' : ALL_BUT_RUNNING),
-
   // With a cluster ID, it only writes a lost record again, without which the old members could not be observed.
   whileSuspended: (step, s) => (step.do === 'BeginTakeover' && s.clusterID !== undefined ? step : reportOnly(step)),
   evaluate: (s) => {

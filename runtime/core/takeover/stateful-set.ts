@@ -4,7 +4,7 @@
  */
 
 import { ROLE_VOTER } from '../../../api/names.ts';
-import { CHANGES, NOTHING, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Listed, Recorded } from '../cluster/state.ts';
 import { isFailing } from '../pods/crash-loop.ts';
@@ -18,7 +18,6 @@ import { isDown, isOutOfMemory, oldStatefulSet, type StatefulSetMember, stateful
 
 /** The StatefulSet creates its Pods without this cluster's labels, so each new Pod is verified before it gets clients. */
 export const labelOldPods: Rule<Recorded> = {
-  holdsBack: NOTHING,
   whileSuspended: 'act',
   evaluate: (s) => {
     if (oldStatefulSet(s) === undefined) return undefined;
@@ -69,7 +68,6 @@ export const removeFailedOldMember: Rule<Listed> = {
 
 /** The Pods of removed members crash-loop, and on emptied volumes they could bootstrap a second cluster. */
 export const scaleDownStatefulSet: Rule<Listed> = {
-  holdsBack: NOTHING,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const statefulSet = oldStatefulSet(s);
@@ -85,7 +83,6 @@ export const scaleDownStatefulSet: Rule<Listed> = {
 
 /** Polls, because no watch reports a Pod that the StatefulSet has recreated without this cluster's labels. */
 export const waitForAdoptedMembers: Rule<Listed> = {
-  holdsBack: CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     if (!isAdopted(s)) return undefined;

@@ -61,7 +61,6 @@ const annotationPatch = (s: Listed, slot: Slot): Readonly<Record<string, string 
 };
 
 export const annotateForAutoscalers: Rule<Listed> = {
-  work: 'Upkeep',
   isOptional: true,
   whileSuspended: 'skip',
   evaluate: (s) => {

@@ -10,7 +10,6 @@ import { volumesToGrow } from './volume-expansion.ts';
  * This rule therefore counts as upkeep.
  */
 export const growFullVolume: Rule<Listed> = {
-  work: 'Upkeep',
   whileSuspended: 'skip',
   evaluate: (s) =>
     s.occupied.some(

@@ -16,7 +16,7 @@ import { formatBytes } from '../../../api/util/bytes.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
 import { volumeBytes } from '../cluster/alarms.ts';
-import { CHANGES, NOTHING, wait } from '../cluster/hold.ts';
+import { wait } from '../cluster/hold.ts';
 import { isBusy } from '../cluster/maintenance.ts';
 import type { ObservedMember } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
@@ -67,7 +67,6 @@ const raiseQuota = (s: Recorded, member: ObservedMember, wanted: number, why: st
 const nextQuota = (limit: number, live: number): number => Math.min(MAX_GROWN_QUOTA, 2 * Math.max(limit, live));
 
 export const growStorage: Rule<Listed> = {
-  holdsBack: CHANGES,
   whileSuspended: 'skip',
   evaluate: (s) => {
     const [slot] = s.occupied;
@@ -98,9 +97,6 @@ export const growStorage: Rule<Listed> = {
  * would start with the quota in the spec, which the data has outgrown.
  */
 export const rememberGrowth: Rule<Bootstrapped> = {
-  work: 'Upkeep',
-  // A member that started with a smaller quota than its data would block all writes.
-  holdsBack: (_, step) => (step.do === 'WriteMetadata' ? NOTHING : 'MissingRecords'),
   traits: () => ({ isProgressing: true }),
   whileSuspended: 'skip',
   evaluate: (s) => {

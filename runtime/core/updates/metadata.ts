@@ -5,7 +5,7 @@
 
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { type Hold, NOTHING, wait } from '../cluster/hold.ts';
+import { type Hold, wait } from '../cluster/hold.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { named, RETRY_MS } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isLeader, type Slot } from '../cluster/state.ts';
@@ -90,7 +90,6 @@ const waitForSoak = ({ metadataChange: change, occupied, observed }: ClusterStat
 /** No Pod restarts, so this rule does not wait for unhealthy members. */
 export const writeMetadata: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
-  holdsBack: NOTHING,
   evaluate: (s) => {
     const pods = s.occupied.flatMap((slot) => podPatch(s, slot));
     const volumes = s.occupied.flatMap((slot) => volumePatch(s, slot));

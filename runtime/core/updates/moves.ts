@@ -56,7 +56,6 @@ const beginRebalance = (s: Listed): Step | undefined => {
 };
 
 export const moveMembers: Rule<Listed> = {
-  work: 'Rollout',
   whileSuspended: 'skip',
   evaluate: (s) => {
     const shortfall = volumeShortfall(s);

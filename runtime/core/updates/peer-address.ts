@@ -10,7 +10,6 @@ import { advertisedPeerURL } from '../pods/member-config.ts';
  * This rule then updates its URL, so that members that restart later can connect to it.
  */
 export const updatePeerAddress: Rule<Listed> = {
-  work: 'Upkeep',
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { cluster, namespace } = s.observed;
