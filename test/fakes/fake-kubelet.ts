@@ -5,7 +5,7 @@
  * Nothing runs in the background. `work` does whatever is due on the clock, so the test controls what happens between
  * two steps.
  */
-import { matchesSelector } from '../../api/selectors.ts';
+
 import { isDeepStrictEqual } from 'node:util';
 import type {
   ContainerStateWaiting,
@@ -29,6 +29,7 @@ import {
   PORTS,
   SEED_ROLE,
 } from '../../api/names.ts';
+import { matchesSelector } from '../../api/selectors.ts';
 import { quantityToNumber } from '../../api/util/quantity.ts';
 import type { SearchReport } from '../../runtime/core/lineage/search.ts';
 import { RESTORE_REQUEST_ENV } from '../../runtime/core/restore/seeding.ts';
@@ -360,7 +361,9 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
     const avoided = pods().filter(
       (other) =>
         other.metadata.namespace === metadata.namespace &&
-        terms.some(({ podAffinityTerm }) => matchesSelector(other.metadata.labels ?? {}, podAffinityTerm.labelSelector ?? {})),
+        terms.some(({ podAffinityTerm }) =>
+          matchesSelector(other.metadata.labels ?? {}, podAffinityTerm.labelSelector ?? {}),
+        ),
     );
     const crowd = (nodeName: string): number => avoided.filter((other) => other.spec?.nodeName === nodeName).length;
     return candidates.toSorted((a, b) => crowd(a) - crowd(b))[0];

@@ -89,7 +89,11 @@ describe('TLS', () => {
           assert.ok(put.ok, `${name}: ${put.text}`);
           const list = await secureEtcdctl(ns, name, flags, 'member', 'list');
           assert.equal(list.text.trim().split('\n').length, replicas, list.text);
-          assert.match(list.text, peer === 'off' && client === 'off' ? /http:\/\/[^,]+:2380/ : /https:\/\/[^,]+:2380/, name);
+          assert.match(
+            list.text,
+            peer === 'off' && client === 'off' ? /http:\/\/[^,]+:2380/ : /https:\/\/[^,]+:2380/,
+            name,
+          );
           if (mutual) {
             const bare = await secureEtcdctl(ns, name, { ca: flags.ca }, 'get', 'greeting');
             assert.ok(!bare.ok, `${name} serves a client without a certificate: ${bare.text}`);
