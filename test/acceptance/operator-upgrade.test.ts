@@ -67,6 +67,9 @@ async function startWriter(ns: TestNamespace, name: string): Promise<SecureTraff
   });
 }
 
+const expectOutput = async (terminal: Terminal, line: string, expected: RegExp): Promise<void> =>
+  assert.match((await terminal.run(line)).output, expected, line);
+
 const withServerCertificate = (name: string) => etcdCluster(name, { tls: { client: { serverSecretRef: { name } } } });
 
 /** Leaves volumes with one key, whose members have never used peer TLS. */
@@ -78,7 +81,7 @@ async function createStoppedClusters(ns: TestNamespace, terminal: Terminal): Pro
   }
   for (const name of STOPPED) {
     await ready(ns, name, timeout);
-    await terminal.type(`kubectl etcd ctl ${name} --write -- put key before`, /OK/);
+    await expectOutput(terminal, `kubectl etcd ctl ${name} --write -- put key before`, /OK/);
   }
   await edit(ns, 'paused', { replicas: 0 });
   await ns.kubectl(['delete', 'etcdcluster', 'deleted']);
@@ -123,7 +126,7 @@ test(`upgrading from ${RELEASE_BEFORE} and rolling back loses no write and no cl
     );
     for (const { says, todo = '' } of checks)
       if (/^default\/(plain|passwords) /.test(says))
-        await terminal.type(todo.slice(todo.indexOf('kubectl')), /patched/);
+        await expectOutput(terminal, todo.slice(todo.indexOf('kubectl')), /patched/);
     for (const name of ['plain', 'passwords']) await ready(ns, name, timeout);
   });
 
@@ -143,7 +146,7 @@ test(`upgrading from ${RELEASE_BEFORE} and rolling back loses no write and no cl
     const admitted = (name: string): Promise<string> =>
       ns.kubectl(['get', 'networkpolicy', networkPolicyName(name), '-o', 'jsonpath={.spec.ingress}']);
     assert.notEqual(await admitted('plain'), await admitted('older'));
-    await terminal.type('kubectl etcd check | grep -c "default/.* after the upgrade"', /^0$/m, 1);
+    await expectOutput(terminal, 'kubectl etcd check | grep -c "default/.* after the upgrade"', /^0$/m);
   });
 
   await onSameCluster({ ns, t }, 'the paused and the deleted cluster come back with their data', async () => {
@@ -151,7 +154,7 @@ test(`upgrading from ${RELEASE_BEFORE} and rolling back loses no write and no cl
     await ns.apply(withServerCertificate('deleted'));
     for (const name of STOPPED) {
       await untilPeersUseTls(ns, name);
-      await terminal.type(`kubectl etcd ctl ${name} -- get key`, /before/);
+      await expectOutput(terminal, `kubectl etcd ctl ${name} -- get key`, /before/);
     }
   });
 
