@@ -2507,6 +2507,10 @@ export interface EtcdQuorumTrialFailure {
    */
   time: string;
   /**
+   * Hash of the Pods' labels and annotations, if they may have been the cause instead. Changing them starts the rollout again.
+   */
+  metadata?: string;
+  /**
    * Whether the image failed before any member was stopped. The rollout then starts by itself once the check passes.
    */
   inImageCheck?: boolean;

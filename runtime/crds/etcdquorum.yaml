@@ -1300,6 +1300,11 @@ spec:
                         reason: {type: string, description: 'Reason of the failure, such as ImagePullFailed or OutOfMemory.'}
                         message: {type: string, description: Description of the failure.}
                         time: {type: string, format: date-time, description: When the attempt ended.}
+                        metadata:
+                          type: string
+                          description: >-
+                            Hash of the Pods' labels and annotations, if they may have been the cause instead. Changing
+                            them starts the rollout again.
                         inImageCheck:
                           type: boolean
                           description: >-

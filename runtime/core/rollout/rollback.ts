@@ -24,6 +24,7 @@ import { runsRevision } from './state/revision.ts';
 import type { Failure, Rollout } from './state/rollout.ts';
 import { canaryState } from './state/rollout.ts';
 import { isWatched, soakEnd } from './state/soak.ts';
+import { metadataHash } from './state/template-metadata.ts';
 
 const MAX_CAUSE_LENGTH = 600;
 
@@ -98,9 +99,10 @@ const suspect = (
 
 const conclude = (experiment: Experiment, suspicion: Suspicion): Step => {
   const { withBothRevisions: _, ...failure } = suspicion;
+  const mayBeMetadata = experiment.field === 'trial' && START_FAILURES.includes(failure.reason);
   return isExcused(experiment, suspicion)
     ? tryAgain(experiment, failure, `the new settings may not have caused ${failure.reason} on ${failure.member}`)
-    : recordFailure(experiment, failure);
+    : recordFailure(experiment, { ...failure, ...(mayBeMetadata && { metadata: metadataHash(experiment.update) }) });
 };
 
 /** Watches the failed member with its previous settings until it is healthy again, or cannot run with them at all. */

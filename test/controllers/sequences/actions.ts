@@ -63,6 +63,12 @@ const NEXT_VERSION: Readonly<Record<string, string>> = { '3.5.35': '3.6.16', '3.
 const COMMITS = {
   mistake: (world, n) => {
     world.mistake = nth(MISTAKES, n);
+    // A member without peers serves with it, after which it is the current revision.
+    if (
+      world.mistake?.value === ISOLATING_OPTIONS &&
+      (world.good.replicas === 1 || world.cluster.memberPods().length === 1)
+    )
+      world.mistake = undefined;
     commit(world);
   },
   revert: (world) => {
@@ -74,7 +80,10 @@ const COMMITS = {
   label: (world, n) => commit(world, { podMetadata: { labels: { team: `t${n % 3}` } } }),
   upgrade: (world) => commit(world, { version: NEXT_VERSION[String(world.good.version)] ?? world.good.version }),
   tls: (world) => commit(world, { tls: fullTls }),
-  scale: (world, n) => commit(world, { replicas: nth(world.isInMemory ? [3, 5] : [1, 3, 5], n) }),
+  scale: (world, n) =>
+    commit(world, {
+      replicas: nth(world.isInMemory || world.mistake?.value === ISOLATING_OPTIONS ? [3, 5] : [1, 3, 5], n),
+    }),
   pause: (world) => {
     world.isPaused = !world.isPaused && !world.isInMemory;
     commit(world);

@@ -27,6 +27,10 @@ const KNOWN: Readonly<Record<string, Sequence>> = {
   'the loss of all Pods while TLS is being turned on': three(['tls', 0, 44], ['loseAllPods', 0, 0]),
   'a bad annotation during two changes of an option': three(['option', 0, 0], mistake(SIDECAR, 46), ['option', 1, 46]),
   'a bad annotation during an upgrade': three(['upgrade', 0, 42], mistake(SIDECAR, 50)),
+  'a bad annotation before a rollout in memory': {
+    ...three(mistake(SIDECAR, 46), ['cpu', 0, 46]),
+    shape: { replicas: 3, isInMemory: true },
+  },
   'a restore together with a typo': three(['restore', 0, 0], mistake(CRASH, 0)),
   'an upgrade of one member together with a bad limit': one(mistake(EVICTION, 42), ['upgrade', 0, 42]),
   'a deleted member while its Pod is refused': three(mistake(/^tolerations/, 46), ['deleteObject', 199, 0]),

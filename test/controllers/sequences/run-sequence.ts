@@ -102,7 +102,10 @@ const servesDespiteMistake = async (world: World): Promise<void> => {
   if (mistake === undefined || hasNoWayBack(world)) return;
   await cluster.run(20_000);
   const isReported = (): boolean => cluster.condition('Stalled')?.status === 'True' || cluster.isSettled();
-  const isCalm = (): boolean => cluster.isWhole() && !cluster.memberPods().some(isHarmed) && isReported();
+  // The stand-in of an in-memory rollout stays for as long as the rollout is held back.
+  const serve = (): boolean =>
+    cluster.isWhole() || (cluster.harness.quorum?.status?.readyMembers ?? 0) > cluster.harness.size;
+  const isCalm = (): boolean => serve() && !cluster.memberPods().some(isHarmed) && isReported();
   await cluster.until(isCalm, 'all members serve, and the mistake is reported', LIMIT_MS);
 };
 

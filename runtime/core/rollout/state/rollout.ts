@@ -4,11 +4,8 @@
  */
 
 import { fitsQuota, quotaOf } from '../../../../api/default-quota.ts';
-
 import { compareMinors } from '../../../../api/upgrade-path.ts';
-
 import { omitUndefined } from '../../../../api/util/omit-undefined.ts';
-
 import type { Instant } from '../../cluster/fact.ts';
 import type { Observed, ObservedMember } from '../../cluster/observed.ts';
 import { exceededCpuLimit } from './cpu-limit.ts';
@@ -16,6 +13,7 @@ import { type Experiment, pendingSoakEnd, type Revisions, type Trial } from './e
 import { lacksNewInput } from './inputs.ts';
 import type { RevisionSlot } from './revision.ts';
 import { runsRevision, usesTlsAlike, withCurrentRevision } from './revision.ts';
+import { metadataHash } from './template-metadata.ts';
 
 /** A member that gets the update revision before it is promoted, and its state when it was chosen. */
 export type Canary = Trial['members'][number];
@@ -111,7 +109,10 @@ export const findRollout = (
   const revisions = { current: withCurrentRevision(observed, changed, served), update: changed.member };
   // The record is about one update revision, so any edit starts again from Pending.
   const { restartHash } = changed.member;
-  const trial = recorded?.restartHash === restartHash ? recorded : { restartHash, members: [] };
+  const blamed = recorded?.failure?.metadata;
+  const isCurrent =
+    recorded?.restartHash === restartHash && (blamed === undefined || blamed === metadataHash(changed.member));
+  const trial = isCurrent ? recorded : { restartHash, members: [] };
   const experiment = { ...revisions, field: 'trial', trial } as const;
   return { ...experiment, ...findState(observed, experiment, slots, clusterID) };
 };

@@ -2,6 +2,8 @@
 
 import { parseMetadataRecord } from '../../../../api/metadata-record.ts';
 import { ANNOTATIONS, GROUP, LABELS } from '../../../../api/names.ts';
+import { fingerprint } from '../../../../api/util/fingerprint.ts';
+import type { ObservedMember } from '../../cluster/observed.ts';
 
 type StringMap = Readonly<Record<string, string>>;
 export type Metadata = { readonly labels?: StringMap | undefined; readonly annotations?: StringMap | undefined };
@@ -58,3 +60,7 @@ export const metadataPatch = (
     },
   };
 };
+
+/** The same for all members of a cluster. */
+export const metadataHash = ({ spec }: Pick<ObservedMember, 'spec'>): string =>
+  fingerprint(metadataRecord(forMember(spec.template.metadata, { name: '' })));
