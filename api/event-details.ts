@@ -17,7 +17,7 @@ export const toAnnotations = (
   ...omitUndefined({ [ANNOTATIONS.eventOperation]: operation, [ANNOTATIONS.eventOutcome]: outcome }),
 });
 
-/** Undefined if the Event comes from another component, or from an operator that predates these annotations. */
+/** Undefined if the Event comes from another component. */
 export const fromAnnotations = (annotations: Readonly<Record<string, string>> = {}): EventDetails | undefined => {
   const subjects = annotations[ANNOTATIONS.eventSubjects];
   return subjects === undefined

@@ -1,6 +1,6 @@
 /**
  * The plugin's advice must not depend on the wording of the operator's messages. These tests take the status that the operator
- * writes in every state of the scenario files, change the messages or remove the details, and compare the advice.
+ * writes in every state of the scenario files, change the messages, and compare the advice.
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -77,9 +77,6 @@ const adviceFor = (cluster: ObservedCluster) => {
   };
 };
 
-const lostNodeMessages = (cluster: ObservedCluster): string[] =>
-  explain(cluster).troubles.flatMap(({ reason, message }) => (reason === 'NodeLost' ? message : []));
-
 const transform = (cluster: ObservedCluster, replace: (key: string, value: unknown) => unknown): ObservedCluster =>
   JSON.parse(JSON.stringify(cluster, replace));
 
@@ -108,7 +105,7 @@ describe("the plugin's advice", () => {
   for (const [how, text] of [
     ['are replaced with meaningless text', 'reworded'],
     [
-      'contain every phrase that older plugins match',
+      'contain phrases that suggest another situation',
       'node n9 still votes; no majority; may serve again by itself; demo-0 was repaired; spec.bootstrap.restore.source; add: recovery: {survivor: demo-9, clusterID: "1", acceptDataLoss: true}',
     ],
   ] as const) {
@@ -117,23 +114,4 @@ describe("the plugin's advice", () => {
         assert.deepEqual(adviceFor(reworded(cluster, text)), adviceFor(cluster), where);
     });
   }
-
-  // This also protects released plugins, which match the same phrases as the fallback.
-  it('stays the same for an operator that writes no details', () => {
-    for (const { where, cluster: current } of states) {
-      // Those operators do not report placement either.
-      const cluster = transform(current, (key, value) =>
-        key === 'conditions' ? (value as { type: string }[]).filter(({ type }) => type !== 'PlacementHealthy') : value,
-      );
-      const older = transform(cluster, (key, value) =>
-        key === 'conditionDetails' || key === 'readyDetails' ? undefined : value,
-      );
-      // Those operators have no archive, so the fallback offers its line without recognizing the source.
-      const { consents, ...advice } = adviceFor(cluster);
-      const expected = { ...advice, consents: consents.map(({ archive: _, ...option }) => option) };
-      assert.deepEqual(adviceFor(older), expected, where);
-      // Without quorum, the message about a lost node must not suggest deleting it.
-      assert.deepEqual(lostNodeMessages(older), lostNodeMessages(cluster), where);
-    }
-  });
 });

@@ -3,7 +3,8 @@ import type { ConditionDetails, MemberDetails } from '../../api/conditions.ts';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
-import { legacyConditionDetails, legacyMemberDetails, type Reported } from './legacy-messages.ts';
+
+type Reported = { readonly type: string; readonly message?: string };
 
 export type Details = ConditionDetails &
   MemberDetails & {
@@ -15,8 +16,7 @@ const unlessEmpty = (details: Details): Details | undefined =>
   Object.keys(details).length === 0 ? undefined : details;
 
 export const quorumDetails = ({ status }: EtcdQuorum, condition: Reported): Details | undefined => {
-  if (status?.conditionDetails === undefined) return unlessEmpty(legacyConditionDetails(condition));
-  const { type: _, ...details } = status.conditionDetails.find(({ type }) => type === condition.type) ?? { type: '' };
+  const { type: _, ...details } = status?.conditionDetails?.find(({ type }) => type === condition.type) ?? { type: '' };
   return unlessEmpty(details);
 };
 
@@ -24,8 +24,7 @@ export const quorumDetails = ({ status }: EtcdQuorum, condition: Reported): Deta
 export const crossplaneDetails = ({ type, message = '' }: Reported): Details | undefined =>
   type === 'Synced' && message.includes('returned a fatal result') ? { rejectedByFunction: true } : undefined;
 
-export const memberDetails = ({ status }: EtcdMember, ready: Reported): Details | undefined =>
-  unlessEmpty(status?.readyDetails ?? legacyMemberDetails(ready));
+export const memberDetails = ({ status }: EtcdMember): Details | undefined => unlessEmpty(status?.readyDetails ?? {});
 
 /** The ID ends up in a command that the user copies into a shell, so anything but an etcd member ID is ignored. */
 export const removableMemberID = (details: Details | undefined): string | undefined =>

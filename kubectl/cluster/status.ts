@@ -151,7 +151,7 @@ const buildMemberStatus = (
   const reported =
     ready === undefined || hasTrait(ready.reason, 'memberNormal')
       ? undefined
-      : causeOf({ ...ready, details: memberDetails(member, ready) });
+      : causeOf({ ...ready, details: memberDetails(member) });
   const problem = reported ?? (isContradicted ? staleStatusCause(podName, pod) : undefined);
   return {
     name,

@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold keys users]`
  * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
- * a missed budget is reported but does not fail the command. `pauses`, `large`, `fleet`, `resize` and `stores` run
+ * a missed budget is reported but does not fail the command. `pauses`, `large`, `fleet` and `stores` run
  * only if named. `ETCD_OPERATOR_BENCH_AGAINST=COMMIT` compares with that commit; see turns.ts.
  */
 
@@ -17,7 +17,6 @@ import { benchPauses } from './pauses/pauses.ts';
 import { benchPolicy } from './policy.ts';
 import { printMeasurement } from './print.ts';
 import { benchRenewal } from './renewal.ts';
-import { benchResize } from './resize.ts';
 import { benchSettled } from './settled.ts';
 import { benchSnapshot } from './snapshot.ts';
 import { readComparison } from './turns.ts';
@@ -44,10 +43,9 @@ const benches: Readonly<Record<string, Bench>> = {
   pauses: onCluster(benchPauses, comparison),
   large: onCluster(benchLarge, comparison),
   fleet: () => benchFleet(comparison),
-  resize: onCluster(benchResize, comparison),
 };
-/** The first three take up to an hour each, `resize` is a closer look at `scale`, and `stores` installs two emulators. */
-const ONLY_IF_NAMED = ['pauses', 'large', 'fleet', 'resize', 'stores'];
+/** The first three take up to an hour each, and `stores` installs two emulators. */
+const ONLY_IF_NAMED = ['pauses', 'large', 'fleet', 'stores'];
 /** These run the sources of the working tree directly, so no other commit can take their place. */
 const NOT_COMPARABLE = ['function', 'policy', 'snapshot', 'archive', 'fold', 'keys', 'stores'];
 

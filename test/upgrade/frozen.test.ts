@@ -28,8 +28,9 @@ const hashed = ({ spec: { template, options, version, tls } }: EtcdMember): obje
 
 const restartHashes = (objects: Composed): string[] => membersIn(objects).map(({ spec }) => restartHash(spec));
 
+// cf96cb24 and e10f4c68 rendered and hashed every cluster exactly as 6aaa7b0c did.
 test('the frozen releases exist', () => {
-  for (const commit of ['eefc313', '2a6264e', 'cf96cb2', 'e10f4c6', '6aaa7b0', 'ef69681'])
+  for (const commit of ['eefc313', '2a6264e', '6aaa7b0', 'ef69681'])
     assert.ok(files.includes(`${commit}.jsonl`), commit);
 });
 

@@ -20,7 +20,11 @@ const retried = (
   stalled = condition('Stalled', 'False', 'Settled'),
   pods: readonly object[] = [],
 ) => {
-  const quorum = { spec: {}, status: { conditions: [condition('Available', 'True', 'Serving'), stalled] } };
+  const conditionDetails = stalled.reason === 'RepairExhausted' ? [{ type: 'Stalled', members: ['demo-1'] }] : [];
+  const quorum = {
+    spec: {},
+    status: { conditions: [condition('Available', 'True', 'Serving'), stalled], conditionDetails },
+  };
   const observed = {
     ...{ name: 'demo', namespace: 'a', now: 0, etcdCluster: known(undefined), pods: known(pods), snapshots: known([]) },
     restores: known([]),

@@ -11,9 +11,19 @@ import { timelineText } from './text.ts';
 const page = { width: Number.POSITIVE_INFINITY, colours: false };
 const NOW = Date.parse('2026-01-01T04:00:00Z');
 
+/** The annotations that the operator writes beside a message such as `AddMember demo-1: joined`. */
+const annotationsFor = (message: string): Record<string, string> => {
+  const [, operation, outcome] = /^(\w+Member \S+): (.*)$/.exec(message) ?? [];
+  return toAnnotations({
+    subjects: message.match(/demo-[\w-]+/g) ?? [],
+    ...(operation && outcome && { operation, outcome }),
+  });
+};
+
 const event = (reason: string, message: string, last: string, first = last, type = 'Normal'): Event =>
   ({
     ...{ reason, message, type, involvedObject: { kind: 'EtcdCluster', name: 'demo' } },
+    metadata: { annotations: annotationsFor(message) },
     ...{ firstTimestamp: `2026-01-01T${first}Z`, lastTimestamp: `2026-01-01T${last}Z` },
   }) as Event;
 

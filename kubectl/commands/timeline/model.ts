@@ -12,7 +12,6 @@ import { hasTrait } from '../../../api/reason-traits.ts';
 import { REASONS } from '../../../api/reasons.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { legacyEventDetails } from '../../cluster/legacy-messages.ts';
 import { TIMESTAMP } from '../../cluster/message.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
@@ -53,8 +52,8 @@ const eventTimes = ({ firstTimestamp, lastTimestamp, eventTime, metadata }: Even
 
 type Occurrence = { readonly at: string; readonly event: Event };
 
-const readEventDetails = ({ metadata, message = '' }: Event): EventDetails =>
-  fromAnnotations(metadata?.annotations) ?? legacyEventDetails(message);
+const readEventDetails = ({ metadata }: Event): EventDetails =>
+  fromAnnotations(metadata?.annotations) ?? { subjects: [] };
 
 /** Finds the next event that ends the same operation. */
 const findEnd = (occurrences: readonly Occurrence[], { at, event }: Occurrence): Occurrence | undefined => {
