@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { generatedPeerSecretName, LABELS, networkPolicyName } from '../../api/names.ts';
+import { certificateSecretName, generatedPeerSecretName, LABELS, networkPolicyName } from '../../api/names.ts';
 import type { InstallationCheck } from '../../kubectl/commands/check/model.ts';
 import { down } from '../cluster/lifecycle.ts';
 import { condition, edit, etcdCluster, getCluster, podsOf, ready } from '../e2e/etcd-cluster.ts';
@@ -57,7 +57,11 @@ async function forceRender(ns: TestNamespace, names: readonly string[]): Promise
 
 async function startWriter(ns: TestNamespace, name: string): Promise<SecureTraffic> {
   const { spec, status } = await getCluster(ns, name);
-  const way = spec.tls === undefined ? undefined : await readClientTls(ns, name, status?.connection?.secretName);
+  // Managed TLS issues no certificate for applications without an EtcdUser.
+  const certificate = spec.tls?.managed
+    ? certificateSecretName(name, 'operator-client')
+    : status?.connection?.secretName;
+  const way = spec.tls === undefined ? undefined : await readClientTls(ns, name, certificate);
   return secureTraffic(ns, name, {
     transports: async () => [way],
     everyMs: 500,
