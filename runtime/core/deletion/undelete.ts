@@ -7,7 +7,7 @@
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { LABELS } from '../../../api/names.ts';
 import type { RetainedMember } from '../../../api/retained-volume.ts';
-import { needsDowngrade, validateVersionChange } from '../../../api/upgrade-path.ts';
+import { minorOf, needsDowngrade, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Instant, known } from '../cluster/fact.ts';
 import { wait } from '../cluster/hold.ts';
@@ -62,10 +62,13 @@ const discardCommand = ({ namespace, cluster }: Named): string =>
   `kubectl delete pvc -l ${LABELS.retained}=${cluster} -n ${namespace}`;
 
 /** Why the members could not start on the volume with the current spec. */
-const resumeBlocker = ({ version }: EtcdQuorumSpec, { of }: MemberVolume): string | undefined =>
-  validateVersionChange(of.version, version) !== undefined || needsDowngrade(of.version, version)
+const resumeBlocker = ({ version }: EtcdQuorumSpec, { of }: MemberVolume): string | undefined => {
+  // Only a rollout prepares the Raft log for 3.7; see rollout/canary.ts.
+  const needsRollout = minorOf(of.version) === '3.6' && minorOf(version) === '3.7';
+  return validateVersionChange(of.version, version) !== undefined || needsDowngrade(of.version, version) || needsRollout
     ? `etcd ${version} cannot open the data of etcd ${of.version}: set spec.version to ${of.version}`
     : undefined;
+};
 
 /** Why a cluster with this spec cannot resume from the volumes, and what the user can do. */
 export const resumeRefusal = (
