@@ -40,15 +40,18 @@ const byName = (a: { readonly name: string }, b: { readonly name: string }): num
  * A cluster without `spec.backup` has its backups where its own EtcdSnapshotSchedules store them. A generated schedule
  * does not count, because it outlasts the removal of `spec.backup` by a moment.
  */
-const backupOfSchedules = (
+const withScheduledBackup = (
   { schedules }: ControllerContext['caches'],
   cluster: ClusterName,
-): EtcdQuorumSpec['backup'] => {
+  spec: EtcdQuorumSpec,
+): Pick<ObservedQuorum, 'spec' | 'backupSchedule'> => {
   const [first, second] = schedules
     .byIndex(clusterKey(cluster))
     .filter((schedule) => schedule.metadata.labels?.[LABELS.generated] === undefined)
     .toSorted((a, b) => byName(a.metadata, b.metadata));
-  return first && { destination: first.spec.destination, ...omitUndefined({ second: second?.spec.destination }) };
+  if (spec.backup !== undefined || first === undefined) return { spec };
+  const backup = { destination: first.spec.destination, ...omitUndefined({ second: second?.spec.destination }) };
+  return { spec: { ...spec, backup }, backupSchedule: first.metadata.name };
 };
 
 export const observedQuorum = ({ caches }: ControllerContext, cluster: ClusterName): ObservedQuorum | undefined => {
@@ -62,7 +65,7 @@ export const observedQuorum = ({ caches }: ControllerContext, cluster: ClusterNa
     deleting: metadata.deletionTimestamp !== undefined,
     controllerUID: controllerUID(quorum),
     ...(metadata.annotations?.[ANNOTATIONS.closeArchive] === undefined ? {} : { closeRequested: true }),
-    spec: { ...spec, ...omitUndefined({ backup: spec.backup ?? backupOfSchedules(caches, cluster) }) },
+    ...withScheduledBackup(caches, cluster, spec),
     // Releases up to cf96cb24 copied a padded ID from the EtcdCluster.
     status: status?.clusterID?.startsWith('0')
       ? { ...status, clusterID: canonicalID(status.clusterID) }

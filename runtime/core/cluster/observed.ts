@@ -347,6 +347,8 @@ export type ObservedQuorum = {
   readonly controllerUID: string | undefined;
   /** Whether the EtcdCluster's finalizer is waiting for the archive to be closed. */
   readonly closeRequested?: boolean;
+  /** Set if `spec.backup` stands for the stores of this EtcdSnapshotSchedule, because the EtcdCluster has none. */
+  readonly backupSchedule?: string | undefined;
   readonly spec: EtcdQuorumSpec;
   readonly status: EtcdQuorumStatus;
 };

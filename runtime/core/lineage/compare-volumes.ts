@@ -18,7 +18,7 @@ import {
   returningVolumes,
 } from '../members/older-data.ts';
 import { pendingRestores } from '../restore/restores.ts';
-import { endUnusedSearch, recordBackupsAhead, requireSearch } from './run-search.ts';
+import { endUnusedSearch, recordBackupsAhead, requireSearch, withSchedule } from './run-search.ts';
 
 const KEEP_VOLUMES = 'set spec.backup.ifExists to Ignore';
 
@@ -70,7 +70,7 @@ type Question = { readonly reason: 'BackupExists' | 'VolumesExist'; readonly mes
 /** What the user has to decide, once newer data has been found. */
 const findQuestion = (s: Bootstrapped): Question | undefined => {
   const result = findComparison(s)?.result;
-  if (result?.reason === 'BackupExists') return { reason: 'BackupExists', message: result.message };
+  if (result?.reason === 'BackupExists') return { reason: 'BackupExists', message: withSchedule(s, result.message) };
   const later = findLaterVolumes(s);
   if (later?.known !== true) return undefined;
   const message = `${describePreviousVolumes(later.value)}, which may be newer than this cluster's, so no client is served. To take that data, restore it with kubectl etcd restore. To keep this cluster's data, set spec.storage.ifExists to Ignore`;
@@ -86,7 +86,7 @@ export const stopOlderData: Rule<Bootstrapped> = {
   whileSuspended: 'report',
   evaluate: (s) => {
     const question = findQuestion(s);
-    const isDecided = pendingRestores(s).length > 0 || s.quorum.spec.recovery !== undefined;
+    const isDecided = pendingRestores(s).length > 0 || s.quorum.spec.recovery?.clusterID === s.clusterID;
     if (question === undefined || isDecided) return undefined;
     const pods = s.occupied.flatMap(({ pod, volume }) =>
       pod?.deleting === false && volume?.deleting === false && isOutOfService(volume) ? [named(pod)] : [],

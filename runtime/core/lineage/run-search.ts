@@ -138,8 +138,16 @@ export const requireSearch = (s: Recorded, search: Search): Step | undefined => 
   const validMs = last.reason === undefined ? start : last.reason === 'BackupExists' ? undecided : RETRY_AFTER_MS;
   const remainingMs = validMs - Math.abs(s.observed.now - Date.parse(last.at));
   if (remainingMs <= 0) return runSearch(s, search);
-  return last.reason === undefined ? undefined : blocked(last, remainingMs);
+  return last.reason === undefined
+    ? undefined
+    : blocked({ ...last, message: withSchedule(s, last.message) }, remainingMs);
 };
+
+/** The advice in a message is about `spec.backup`, which a cluster with a separate schedule does not have. */
+export const withSchedule = ({ quorum: { backupSchedule } }: Recorded, message: string): string =>
+  backupSchedule === undefined
+    ? message
+    : `${message.replace(/\.$/, '')}. This store is that of EtcdSnapshotSchedule ${backupSchedule}, so first copy its destination into spec.backup, or delete it to do without its backups`;
 
 /** Deletes the Pods of a search that the spec no longer asks for. */
 export const endUnusedSearch = ({ observed: { searchPods } }: Recorded): Step | undefined =>

@@ -108,6 +108,7 @@ export const disasterScenarios: readonly Scenario[] = [
       harness.apply({ replicas: 1 });
       await harness.advance(60_000);
       assert.deepEqual([conditionOf(harness, 'Stalled'), harness.volumes], ['True BackupExists', []]);
+      assert.match(JSON.stringify(harness.quorum?.status?.conditions), /EtcdSnapshotSchedule nightly, so first copy/);
       harness.kubelet.setSearchResult(found());
       harness.edit({ backup: { destination, ifExists: 'Restore' } });
       await harness.settled();

@@ -170,6 +170,18 @@ export const recreatedVolumeScenarios: readonly Scenario[] = [
     verify: serves('newer'),
   },
   {
+    name: 'keeps the members of older volumes stopped although an earlier recovery is still in the spec',
+    skipCrashes: true,
+    setup: backedUp(),
+    run: async (harness) => {
+      await restore(harness, ['older']);
+      harness.edit({ recovery: { survivor: `${CLUSTER}-0`, clusterID: 'a1', acceptDataLoss: true } });
+      await awaitDecision(harness);
+      await keepVolumes(harness);
+    },
+    verify: serves('older'),
+  },
+  {
     name: 'serves an older volume once the user keeps it',
     setup: backedUp(),
     run: async (harness) => {
