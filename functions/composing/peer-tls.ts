@@ -31,8 +31,11 @@ const canRollOut = (request: RunFunctionRequest, cluster: Cluster): boolean => {
 
 /** The old members of a takeover would not trust a generated certificate. */
 const mayHaveOldMembers = (request: RunFunctionRequest, { spec }: Cluster): boolean => {
-  const oldMembers = observedQuorum(request)?.status?.takingOver?.oldMembers;
-  return oldMembers === undefined ? spec.takeover !== undefined : oldMembers.length > 0;
+  const { spec: composed, status: { takingOver, servedSettings, phase } = {} } = observedQuorum(request) ?? {};
+  if (takingOver?.oldMembers !== undefined) return takingOver.oldMembers.length > 0;
+  // The field may outlast the takeover and its record, which the controller writes again only while old members exist.
+  const isOver = servedSettings !== undefined && (phase === 'Running' || composed?.tls?.peer !== undefined);
+  return spec.takeover !== undefined && !isOver;
 };
 
 /** @param desired the spec's TLS, together with the client TLS that members still use */

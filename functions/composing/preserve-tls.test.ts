@@ -135,13 +135,14 @@ describe('TLS in a running cluster', () => {
   test('is generated for peers only once the old members of a takeover have left, which would not trust it', () => {
     const spec = { tls: { client: CLIENT['from a Secret'] }, takeover: { service: 'old' } };
     const observed = rendered(spec, {});
-    const peerWith = (oldMembers: readonly object[]): unknown => {
-      const status = { phase: 'Running', clusterID: ID, servedSettings: {}, takingOver: { oldMembers } };
+    const peerWith = (oldMembers?: readonly object[]): unknown => {
+      const status = { phase: 'Running', clusterID: ID, servedSettings: {}, takingOver: oldMembers && { oldMembers } };
       return peerOf(
         rendered(spec, { observed: { ...observed, quorum: { ...observed.quorum, status } }, clusterID: ID }),
       );
     };
     assert.deepEqual([peerOf(observed), peerWith([{ id: 'a1' }]), peerWith([])], [undefined, undefined, GENERATED]);
+    assert.deepEqual(peerWith(), GENERATED, 'after the record of a finished takeover was lost');
   });
 
   test('can be replaced or made stricter, because clients can adapt', () => {

@@ -42,6 +42,10 @@ const CONSEQUENCES: readonly (readonly [Applies, string])[] = [
     'clients must switch to http, and their data is no longer encrypted. EtcdUsers need TLS',
   ],
   [
+    adds(({ member }) => member.tls?.peer !== undefined && member.storage.medium === 'Memory'),
+    'the switch to peer TLS replaces each in-memory member a second time',
+  ],
+  [
     adds(({ quorum }) => quorum.auth?.enabled === true),
     'clients must log in. Removing spec.auth.enabled again leaves authentication on; the way back is to set it to false',
   ],

@@ -109,7 +109,7 @@ const readTrust = ({ metadata: { annotations = {} }, spec }: Stored<Pod>): Obser
   } = annotations;
   const hasGateway = spec?.volumes?.some(({ name }) => name === GATEWAY_TLS_VOLUME) === true;
   const trust = { client, peer, ...(hasGateway ? { gateway: true as const } : {}) };
-  if (unchecked === 'name' || unchecked === 'everything') return { ...trust, unchecked };
+  if (unchecked === 'name' || unchecked === 'everything' || unchecked === 'protocol') return { ...trust, unchecked };
   return client === undefined && peer === undefined ? undefined : trust;
 };
 

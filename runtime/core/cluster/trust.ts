@@ -331,8 +331,11 @@ export type Trust = {
   readonly client?: string | undefined;
   /** CAs for peer certificates. */
   readonly peer?: string | undefined;
-  /** The peer certificate checks that the member skips in order to accept the old members of a takeover. */
-  readonly unchecked?: 'name' | 'everything' | undefined;
+  /**
+   * The peer certificate checks that the member skips in order to accept the old members of a takeover. With `protocol`,
+   * it still listens without TLS, because other members have no certificate yet.
+   */
+  readonly unchecked?: 'name' | 'everything' | 'protocol' | undefined;
   /** Whether the member's JSON gateway has its own client certificate. */
   readonly gateway?: true | undefined;
 };

@@ -89,7 +89,7 @@ const addLearner = (s: Listed, { slot, target, incarnation }: Addition): Step =>
   // etcd rejects adding a member while a voter is disconnected.
   const unhealthy = s.occupied.filter((other) => other.member.name !== target && !isHealthyVoter(other));
   if (unhealthy.length > 0) return waitForVoters(`${target} will be added`, unhealthy);
-  const url = peerURL(cluster, namespace, incarnationName(target, incarnation), peerScheme(slot));
+  const url = peerURL(cluster, namespace, incarnationName(target, incarnation), peerScheme(s, slot));
   return waitForOldMembers(s) ?? { do: 'AddLearner', target, peerURL: url };
 };
 
@@ -119,7 +119,7 @@ const isStuck = (slot: Slot): boolean => isOutdated(slot) && slot.pod?.container
 const mustDropLearner = (s: ClusterState, { slot, target, incarnation }: Addition, entry: EtcdMember): boolean => {
   const { pod, volume, wantsMemoryStorage } = slot;
   // Its settings have changed since it was listed, and etcd does not join under another URL.
-  if (entry.name === '' && !entry.peerURLs.some((url) => hasSchemeOf(slot, url))) return true;
+  if (entry.name === '' && !entry.peerURLs.some((url) => hasSchemeOf(s, slot, url))) return true;
   const isBegun = wasBegun(slot, incarnation);
   if (isBegun && (wantsMemoryStorage ? isPodless(slot) : volume === undefined || volume.deleting)) return true;
   // Rejected data waits for the user, unless a voter must be replaced first. The learner's volume is kept then.

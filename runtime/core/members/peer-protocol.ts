@@ -17,7 +17,8 @@ const peerURLsOf = ({ observed: { cluster, namespace } }: ClusterState, { entry,
   return urls.filter((url) => pod !== undefined && hasPeerURL([url], cluster, namespace, pod.name));
 };
 
-export const hasSchemeOf = (slot: Slot, url: string): boolean => url.startsWith(`${peerScheme(slot)}:`);
+export const hasSchemeOf = (s: ClusterState, slot: Slot, url: string): boolean =>
+  url.startsWith(`${peerScheme(s, slot)}:`);
 
 /**
  * Whether a member with these settings has to wait until a rollout has switched the others. No rollout would if they are
@@ -27,7 +28,7 @@ export const awaitsPeerSwitch = (s: ClusterState, joining: Slot): boolean =>
   !joining.wantsMemoryStorage &&
   activeSurge(s) === undefined &&
   !hasOldMembers(s) &&
-  s.occupied.some((slot) => !peerURLsOf(s, slot).every((url) => hasSchemeOf(joining, url)));
+  s.occupied.some((slot) => !peerURLsOf(s, slot).every((url) => hasSchemeOf(s, joining, url)));
 
 /**
  * A volume from a release that did not record this has no note. That release generated no certificates, so a backup

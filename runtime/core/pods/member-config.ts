@@ -43,7 +43,20 @@ export type MemberConfig = {
 };
 
 const clientScheme = ({ member }: Slot): Scheme => (member.spec.tls?.client === undefined ? 'http' : 'https');
-export const peerScheme = ({ member }: Slot): Scheme => (member.spec.tls?.peer === undefined ? 'http' : 'https');
+
+/**
+ * An in-memory member gets new settings by being replaced, and a leader without a certificate cannot send a snapshot to an
+ * https URL. Until all members have the certificate, new ones therefore use it only to connect to others.
+ */
+const uncheckedInPeers = (s: ClusterState, { wantsMemoryStorage }: Slot): Trust['unchecked'] =>
+  wantsMemoryStorage && s.occupied.some(({ pod }) => pod?.config !== undefined && pod.trust?.peer === undefined)
+    ? 'protocol'
+    : skippedPeerChecks(s);
+
+export const peerScheme = (s: ClusterState, slot: Slot): Scheme => {
+  const unchecked = slot.pod === undefined ? uncheckedInPeers(s, slot) : slot.pod.trust?.unchecked;
+  return slot.member.spec.tls?.peer === undefined || unchecked === 'protocol' ? 'http' : 'https';
+};
 
 /** The CAs that a member must trust if it starts now. */
 export const desiredTrust = (s: ClusterState, slot: Slot): Trust | undefined => {
@@ -51,7 +64,7 @@ export const desiredTrust = (s: ClusterState, slot: Slot): Trust | undefined => 
   const gateway = mountsGatewayCertificate(s, slot) ? { gateway: true as const } : {};
   const trust = {
     ...(client?.mutual === true ? { client: s.trust.client, ...gateway } : {}),
-    ...(peer === undefined ? {} : { peer: s.trust.peer, ...omitUndefined({ unchecked: skippedPeerChecks(s) }) }),
+    ...(peer === undefined ? {} : { peer: s.trust.peer, ...omitUndefined({ unchecked: uncheckedInPeers(s, slot) }) }),
   };
   return Object.keys(trust).length === 0 ? undefined : trust;
 };
@@ -97,10 +110,10 @@ const baseConfig = (s: ClusterState, slot: Slot, incarnation: string, minor: Etc
     name,
     // Naming the directory after the incarnation ensures that etcd never starts on another member's data.
     dataDir: `${DATA_MOUNT}/${name}`,
-    peerURL: peerURL(cluster, namespace, name, peerScheme(slot)),
+    peerURL: peerURL(cluster, namespace, name, peerScheme(s, slot)),
     clientURL: clientURL(cluster, namespace, name, clientScheme(slot)),
     listen: {
-      peer: listenURL(PORTS.peer, peerScheme(slot)),
+      peer: listenURL(PORTS.peer, peerScheme(s, slot)),
       client: listenURL(PORTS.client, clientScheme(slot)),
       metrics: listenURL(PORTS.metrics),
     },
@@ -132,7 +145,7 @@ export const bootstrapConfig = (s: ClusterState, slot: Slot, incarnation: string
     initialCluster: (s.quorum?.status.bootstrap?.members ?? []).map((member): EtcdPeer => {
       const name = incarnationName(member.name, member.incarnation);
       const peer = s.slots.find((other) => other.member.name === member.name) ?? slot;
-      return { name, peerURL: peerURL(s.observed.cluster, s.observed.namespace, name, peerScheme(peer)) };
+      return { name, peerURL: peerURL(s.observed.cluster, s.observed.namespace, name, peerScheme(s, peer)) };
     }),
   }));
 

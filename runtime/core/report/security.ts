@@ -50,7 +50,9 @@ const tlsGap = (s: ClusterState): Cause | undefined => {
     client?.mutual === true &&
       pods.some(({ trust }) => trust?.client === undefined) &&
       'accept clients without a certificate',
-    peer !== undefined && pods.some(lacks('peer')) && 'accept peers without TLS',
+    peer !== undefined &&
+      pods.some((pod) => lacks('peer')(pod) || pod.trust?.unchecked === 'protocol') &&
+      'accept peers without TLS',
     peer !== undefined &&
       pods.some(({ trust }) => trust?.unchecked === 'everything') &&
       'accept peers with any certificate, to allow the old members of a takeover to connect',

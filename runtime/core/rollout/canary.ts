@@ -152,7 +152,7 @@ const chooseDown: Choice = (s, rollout) => {
 const mayJoinAsCanary = (s: Bootstrapped, { trial, current, update }: Rollout, slot: Slot): boolean => {
   const { operation, surge } = s.quorum.status;
   if (operation?.kind !== 'AddMember' || operation.target !== slot.member.name || slot.pod !== undefined) return false;
-  // A leader without TLS could not send it a snapshot. In-memory members have no other way to get new settings.
+  // A leader without TLS could not send it a snapshot. An in-memory member listens without TLS at first.
   const addsPeerTls = current.spec.tls?.peer === undefined && update.spec.tls?.peer !== undefined;
   if (addsPeerTls && !slot.wantsMemoryStorage) return false;
   if (surge !== undefined) return surge.noRoom === undefined || hasNodeForMember(s);

@@ -26,7 +26,7 @@ export const hasOutdatedTrust = (s: ClusterState, slot: Slot): boolean => {
   const { pod } = slot;
   if (pod === undefined || pod.deleting || isOutdated(slot) || s.observed.certificates === undefined) return false;
   const wanted = desiredTrust(s, slot);
-  // The old members of a takeover, for which this member skipped peer checks, have left.
+  // The members for which this one skipped peer checks have left.
   if (pod.trust?.unchecked !== undefined && wanted?.unchecked === undefined) return true;
   // Mutual TLS was turned off. etcd requires client certificates until it restarts.
   if (pod.trust?.client !== undefined && slot.member.spec.tls?.client?.mutual === false) return true;

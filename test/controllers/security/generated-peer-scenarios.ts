@@ -99,6 +99,26 @@ export const generatedPeerScenarios: readonly Scenario[] = [
     skipCrashes: true,
   },
   {
+    name: 'gives all in-memory members the peer certificate before one of them listens with it',
+    setup: withCertificates({ storage: { medium: 'Memory' } }),
+    run: async (harness) => {
+      const isHttps = ({ metadata }: Harness['pods'][number]) =>
+        /^listen-peer-urls: "https/m.test(metadata.annotations?.[ANNOTATIONS.config] ?? '');
+      const lacksCertificate = ({ metadata }: Harness['pods'][number]) =>
+        metadata.annotations?.[ANNOTATIONS.peerCA] === undefined;
+      let wasTooEarly = false;
+      harness.store.onChange(() => {
+        wasTooEarly ||= harness.pods.some(isHttps) && harness.pods.some(lacksCertificate);
+      });
+      harness.edit(CLIENT_TLS);
+      await harness.until(({ pods }) => pods.length === 3 && pods.every(isHttps), 'all members listen with TLS');
+      await harness.settled();
+      assert.equal(wasTooEarly, false);
+    },
+    verify: usesGeneratedCertificate,
+    skipCrashes: true,
+  },
+  {
     name: 'restarts each of two members once for the switch to peer TLS',
     setup: withCertificates({ replicas: 2 }),
     run: (harness) => startsWith(harness, 'https:'.repeat(2), () => harness.edit(CLIENT_TLS)),

@@ -127,7 +127,8 @@ export const checkRandomEdits = async (storageKind: StorageKind, seed: number, e
     harness.store.put(resources.nodes, { ...node, metadata: { ...metadata, labels } });
   }
   const storage = storageKind === 'in memory' ? { medium: 'Memory' } : { size: '1Gi' };
-  harness.apply({ storage });
+  // plan only mentions the second round of replacements with which in-memory members switch to peer TLS.
+  harness.apply({ storage, ...(storageKind === 'in memory' && { tls: { peer: fullTls.peer } }) });
   await harness.settled();
   const done: string[] = [];
   try {
