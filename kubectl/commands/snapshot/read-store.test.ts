@@ -136,6 +136,15 @@ describe('the listing of a store', () => {
     }
   });
 
+  it("offers both choices while the volumes are behind the cluster's own history", async () => {
+    for (const rule of ['stopOlderData', 'compareWithBackups']) {
+      const api = running({ quorum: { decision: { rule } } });
+      const { actions, edits } = await storeOf(api, demo, holding(history('c1')));
+      assert.deepEqual(await sourceOf(api, actions[0].command), { archive: { latest: true, clusterID: 'c1' } });
+      assert.equal(edits[0].line, 'ifExists: Ignore');
+    }
+  });
+
   it('prints the edits for a cluster that waits, and no patch if it is in Git', async () => {
     const waiting = { spec: { backup: { destination, ifExists: 'Wait' } }, quorum: { clusterID: undefined } };
     const api = running(waiting);
