@@ -100,10 +100,10 @@ describe('kubectl etcd ctl', () => {
   });
 
   it('removes an unknown member, but not while old members of a takeover vote', async () => {
-    const message = 'run "etcdctl member remove f1" once the other members are healthy';
-    const conditions = [{ type: 'Stalled', status: 'True', reason: 'MemberListUnknownMember', message }];
+    const conditions = [{ type: 'Stalled', status: 'True', reason: 'MemberListUnknownMember' }];
+    const conditionDetails = [{ type: 'Stalled', unknownMemberID: 'f1' }];
     const remove = (oldMembers: readonly object[]): Promise<number> => {
-      put('plain', { conditions, takingOver: { oldMembers } });
+      put('plain', { conditions, conditionDetails, takingOver: { oldMembers } });
       return call('plain member remove f1', async () => 0, { write: true });
     };
     assert.equal(await remove([]), 0);
