@@ -134,7 +134,7 @@ test(
         await expectRejection(
           tenant.kubectl(['patch', 'etcdquorum', 'demo', '--subresource=status', '--type=merge', '-p', served]),
         ),
-        /servedSettings is a Pod template/,
+        /servedSettings and status\.trialSettings are Pod templates/,
       ),
     );
     await tenant.kubectl(['annotate', 'etcdmember', 'demo-0', 'note=mine']);
