@@ -188,7 +188,11 @@ export const soakOf = (ordinal: number, seconds: number) => {
 export const PASSED: Partial<Trial> = { soak: { ...soakOf(2, 60), passed: true } };
 export const UPDATED: Member = { runs: 'update' };
 export const SLOW: Member = { status: { slowness: { cause: 'Fsync', milliseconds: 200, quorumMilliseconds: 2 } } };
-export const PEER_TLS: Revision = { tls: { peer: { secretName: 'peer' } } };
+const mounting = (name: string): Revision => ({
+  pod: { volumes: [{ name }] },
+  etcd: { volumeMounts: [{ name, mountPath: `/${name}` }] },
+});
+export const PEER_TLS: Revision = { ...mounting('peer-tls'), tls: { peer: { secretName: 'peer' } } };
 export const MEMORY: Revision = { storage: { medium: 'Memory', retention: 'Delete' } };
 export const NODE_DOWN: Partial<ObservedPod> = { host: { is: 'notReady', since: ago(60) } };
 export const OUT_OF_MEMORY = { code: 137, reason: 'OOMKilled', message: '', signal: undefined };
@@ -197,7 +201,10 @@ export const SIDECAR = { name: 'agent', state: 'running', ready: false, restarts
 >;
 
 export const all = (member: Member): Setup => ({ members: [member, member, member] });
-export const clientTls = (mutual: boolean): Revision => ({ tls: { client: { secretName: 'server', mutual } } });
+export const clientTls = (mutual: boolean): Revision => ({
+  ...mounting('client-tls'),
+  tls: { client: { secretName: 'server', mutual } },
+});
 export const limits = (values: Labels): Revision => ({ etcd: { resources: { limits: values } } });
 export const quota = (quotaBackendBytes: number): Revision => ({ options: { quotaBackendBytes } });
 

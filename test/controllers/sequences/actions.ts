@@ -1,51 +1,33 @@
 /** What people commit and what platforms do, as the steps of a sequence. Each takes a number that selects a variant. */
-import { applyMergePatch } from '../../../kubectl/util/merge-patch.ts';
+
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
-import type { Patch } from '../../bad-commits/row.ts';
-import { BAD_COMMITS, type BadCommit, specAfter } from '../../bad-commits/table.ts';
 import { createCa } from '../../e2e/own-secrets.ts';
 import type { Cluster } from '../bad-commits/cluster.ts';
-import { ISOLATING_OPTIONS, isHarmed, MIRROR } from '../bad-commits/platform.ts';
+import { isHarmed, MIRROR } from '../bad-commits/platform.ts';
 import { CLUSTER } from '../harness.ts';
-import { fullTls, reissueCertificates } from '../security/tls-secrets.ts';
-
-export type Mistake = Pick<BadCommit, 'name' | 'field' | 'value' | 'with' | 'names'>;
-
-/** Every row of the table of bad commits that a plain cluster accepts and reports as Stalled, and that a revert undoes. */
-export const MISTAKES: readonly Mistake[] = [
-  ...BAD_COMMITS.filter(
-    ({ on, ends, field = 'a policy', secret, wayBack }) =>
-      (ends.is === 'rolled back' || (ends.is === 'held back' && ends.by === 'Stalled')) &&
-      (on ?? secret ?? wayBack) === undefined &&
-      // A later good commit of these fields would not merely replace the mistake.
-      !/^(a policy|storage|version|replicas|tls|auth|recovery|takeover)\b/.test(field),
-  ),
-  { name: 'etcd runs but never serves', field: 'options', value: ISOLATING_OPTIONS, names: 'spec.options' },
-];
+import { reissueCertificates } from '../security/tls-secrets.ts';
+import { EDITS, type Edit, isIsolating, type Manifest, nth, patched, specOf } from './edits.ts';
 
 export type World = {
   readonly cluster: Cluster;
-  readonly isInMemory: boolean;
-  /** The manifest without its mistake. */
-  good: Patch;
-  mistake: Mistake | undefined;
-  isPaused: boolean;
+  manifest: Manifest;
   lostNode: string | undefined;
   /** Whether the record of the current revision was deleted with the EtcdQuorum while the spec differed from it. */
   hasLostRecord: boolean;
 };
 
-export const commit = (world: World, patch: Patch = {}): void => {
-  world.hasLostRecord ||= world.cluster.harness.quorum?.status?.servedSettings === undefined;
-  const good = applyMergePatch(world.good, patch);
-  const spec = world.mistake === undefined ? good : specAfter(good, world.mistake as BadCommit, '');
-  if (world.cluster.apply(world.isPaused ? { ...spec, replicas: 0 } : spec) === '') world.good = good;
+/** Applies the manifest. A good change that the API server refuses is forgotten. */
+export const commit = (world: World, wanted: Manifest): void => {
+  const { cluster, manifest } = world;
+  world.hasLostRecord ||= cluster.harness.quorum?.status?.servedSettings === undefined;
+  // A member without peers serves with that mistake, after which it is the current revision.
+  const isAlone = wanted.good.replicas === 1 || cluster.memberPods().length === 1;
+  const next = isAlone && isIsolating(wanted) && !isIsolating(manifest) ? EDITS.revert(wanted) : wanted;
+  world.manifest = cluster.apply(specOf(next)) === '' ? next : { ...next, good: manifest.good };
 };
 
-const nth = <T>(items: readonly T[], n: number): T | undefined => items[n % items.length];
-
 /** In-memory data survives the loss of one member of a whole cluster, and nothing more. */
-const mayLoseMember = ({ cluster, isInMemory, mistake, lostNode }: World): boolean =>
+const mayLoseMember = ({ cluster, manifest: { isInMemory, mistake }, lostNode }: World): boolean =>
   !isInMemory || (cluster.isSettled() && cluster.harness.size >= 3 && (mistake ?? lostNode) === undefined);
 
 const onPod =
@@ -58,36 +40,14 @@ const onPod =
     if (pod !== undefined && mayLoseMember(world)) act(world, pod.metadata.name);
   };
 
-const NEXT_VERSION: Readonly<Record<string, string>> = { '3.5.35': '3.6.16', '3.6.16': '3.7.3', '3.7.3': '3.7.4' };
+type Act = (world: World, n: number) => void;
 
 const COMMITS = {
-  mistake: (world, n) => {
-    world.mistake = nth(MISTAKES, n);
-    // A member without peers serves with it, after which it is the current revision.
-    if (
-      world.mistake?.value === ISOLATING_OPTIONS &&
-      (world.good.replicas === 1 || world.cluster.memberPods().length === 1)
-    )
-      world.mistake = undefined;
-    commit(world);
-  },
-  revert: (world) => {
-    world.mistake = undefined;
-    commit(world);
-  },
-  option: (world, n) => commit(world, { options: { snapshotCount: 20_000 + (n % 3) } }),
-  cpu: (world, n) => commit(world, { resources: { requests: { cpu: `${200 + (n % 3)}m` } } }),
-  label: (world, n) => commit(world, { podMetadata: { labels: { team: `t${n % 3}` } } }),
-  upgrade: (world) => commit(world, { version: NEXT_VERSION[String(world.good.version)] ?? world.good.version }),
-  tls: (world) => commit(world, { tls: fullTls }),
-  scale: (world, n) =>
-    commit(world, {
-      replicas: nth(world.isInMemory || world.mistake?.value === ISOLATING_OPTIONS ? [3, 5] : [1, 3, 5], n),
-    }),
-  pause: (world) => {
-    world.isPaused = !world.isPaused && !world.isInMemory;
-    commit(world);
-  },
+  ...(Object.fromEntries(
+    Object.entries(EDITS).map(
+      ([name, edit]) => [name, (world, n) => commit(world, edit(world.manifest, n))] as [string, Act],
+    ),
+  ) as Record<Edit, Act>),
   rotate: ({ cluster }, n) => reissueCertificates(cluster.harness, createCa(`clients-${n}`), createCa(`peers-${n}`)),
   restore: ({ cluster }) => {
     const { harness } = cluster;
@@ -96,20 +56,20 @@ const COMMITS = {
     harness.etcd.copyDisk(harness.kubelet.diskOf(source.metadata.name), 'pvc://backups/one.db');
     harness.restore('back', 'one.db');
   },
-} satisfies Record<string, (world: World, n: number) => void>;
+} satisfies Record<string, Act>;
 
 const EVENTS = {
   losePod: onPod(({ cluster }, pod) => cluster.harness.remove(resources.pods, pod)),
   evictPod: onPod(({ cluster }, pod) => cluster.harness.kubelet.evict(pod)),
   killEtcd: onPod(({ cluster }, pod) => cluster.harness.kubelet.kill(pod)),
-  loseAllPods: ({ cluster, isInMemory }) => {
+  loseAllPods: ({ cluster, manifest: { isInMemory } }) => {
     for (const { metadata } of isInMemory ? [] : cluster.memberPods())
       cluster.harness.remove(resources.pods, metadata.name);
   },
   loseNode: (world, n) => {
     const { kubelet } = world.cluster.harness;
     if (world.lostNode !== undefined) kubelet.restoreNode(world.lostNode);
-    world.lostNode = world.lostNode === undefined && !world.isInMemory ? `node-${n % 3}` : undefined;
+    world.lostNode = world.lostNode === undefined && !world.manifest.isInMemory ? `node-${n % 3}` : undefined;
     if (world.lostNode !== undefined) kubelet.loseNode(world.lostNode);
   },
   crashController: ({ cluster }, n) => cluster.harness.crashFor((n % 3) * 20_000),
@@ -129,13 +89,13 @@ const EVENTS = {
   },
   demandLimits: (world) => {
     world.cluster.platform.demandsMemoryLimits = true;
-    commit(world, { resources: { limits: { memory: '1Gi' } } });
+    commit(world, patched(world.manifest, { resources: { limits: { memory: '1Gi' } } }));
   },
   removeImage: (world) => {
     world.cluster.platform.hasOnlyMirror = true;
-    commit(world, { image: { repository: MIRROR } });
+    commit(world, patched(world.manifest, { image: { repository: MIRROR } }));
   },
-} satisfies Record<string, (world: World, n: number) => void>;
+} satisfies Record<string, Act>;
 
 export const ACTIONS = { ...COMMITS, ...EVENTS };
 export type Action = keyof typeof ACTIONS;

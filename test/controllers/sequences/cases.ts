@@ -1,7 +1,7 @@
 /** Sequences that once ended badly, and a few random ones. `npm run soak -- sequences` runs many more. */
 import assert from 'node:assert/strict';
 import type { Cases } from '../../in-worker.ts';
-import { MISTAKES } from './actions.ts';
+import { MISTAKES } from './edits.ts';
 import { checkSequences, type Move, runSequence, type Sequence } from './run-sequence.ts';
 
 const mistake = (name: RegExp, seconds: number): Move => {
@@ -31,6 +31,17 @@ const KNOWN: Readonly<Record<string, Sequence>> = {
     ...three(mistake(SIDECAR, 46), ['cpu', 0, 46]),
     shape: { replicas: 3, isInMemory: true },
   },
+  'a bad annotation under a good label, and then another mistake': three(
+    mistake(SIDECAR, 42),
+    ['label', 0, 42],
+    mistake(/never serves/, 10),
+  ),
+  'a restore while a bad annotation is reverted': three(
+    mistake(SIDECAR, 50),
+    ['restore', 0, 2],
+    mistake(/wildcard/, 10),
+  ),
+  'TLS for one member together with a bad limit': one(mistake(/AppArmor/, 25), ['tls', 0, 50], mistake(EVICTION, 42)),
   'a restore together with a typo': three(['restore', 0, 0], mistake(CRASH, 0)),
   'an upgrade of one member together with a bad limit': one(mistake(EVICTION, 42), ['upgrade', 0, 42]),
   'a deleted member while its Pod is refused': three(mistake(/^tolerations/, 46), ['deleteObject', 199, 0]),

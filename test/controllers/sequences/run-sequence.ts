@@ -8,7 +8,8 @@ import { type Shape, specBefore } from '../../bad-commits/table.ts';
 import { INSTANT_PLATFORM } from '../../fakes/fake-platform.ts';
 import { type Cluster, startClusterWith } from '../bad-commits/cluster.ts';
 import { isHarmed } from '../bad-commits/platform.ts';
-import { ACTIONS, type Action, commit, MISTAKES, type World } from './actions.ts';
+import { ACTIONS, type Action, commit, type World } from './actions.ts';
+import { type Manifest, MISTAKES } from './edits.ts';
 
 /** An action, its variant, and the seconds until the next one. */
 export type Move = readonly [Action, number, number];
@@ -93,13 +94,12 @@ const endFaults = (world: World): void => {
   const { crossplane, kubelet } = world.cluster.harness;
   crossplane.start();
   if (world.lostNode !== undefined) kubelet.restoreNode(world.lostNode);
-  world.isPaused = false;
-  commit(world);
+  commit(world, { ...world.manifest, isPaused: false });
 };
 
 const servesDespiteMistake = async (world: World): Promise<void> => {
-  const { cluster, mistake } = world;
-  if (mistake === undefined || hasNoWayBack(world)) return;
+  const { cluster, manifest } = world;
+  if (manifest.mistake === undefined || hasNoWayBack(world)) return;
   await cluster.run(20_000);
   const isReported = (): boolean => cluster.condition('Stalled')?.status === 'True' || cluster.isSettled();
   // The stand-in of an in-memory rollout stays for as long as the rollout is held back.
@@ -112,19 +112,20 @@ const servesDespiteMistake = async (world: World): Promise<void> => {
 const lastSteps = ({ harness }: Cluster): string[] =>
   harness.reconcileLog.filter((line) => !line.includes(': idle ')).slice(-30);
 
-export const runSequence = async ({ shape, version, moves }: Sequence): Promise<void> => {
+export const firstManifest = ({ shape: { replicas, isInMemory }, version }: Sequence): Manifest => ({
   // The only member of an in-memory cluster is never restarted.
-  const replicas = shape.isInMemory ? Math.max(3, shape.replicas) : shape.replicas;
-  const good = { ...specBefore('plain', { ...shape, replicas }), version };
-  const cluster = await startClusterWith(good, () => undefined);
+  good: { ...specBefore('plain', { isInMemory, replicas: isInMemory ? Math.max(3, replicas) : replicas }), version },
+  isInMemory,
+});
+
+export const runSequence = async (sequence: Sequence): Promise<void> => {
+  const { moves } = sequence;
+  const manifest = firstManifest(sequence);
+  const cluster = await startClusterWith(manifest.good, () => undefined);
   const { harness } = cluster;
-  const { isInMemory } = shape;
   const world: World = {
     cluster,
-    isInMemory,
-    good,
-    mistake: undefined,
-    isPaused: false,
+    manifest,
     lostNode: undefined,
     hasLostRecord: false,
   };
@@ -141,9 +142,10 @@ export const runSequence = async ({ shape, version, moves }: Sequence): Promise<
     endFaults(world);
     await servesDespiteMistake(world);
     // A restore stops all members for some seconds. Only a mistake that it gives to its member makes that minutes.
-    const isOnlyRestore = moves.every(([action]) => action === 'restore' || action === 'mistake') && replicas > 1;
+    const isOnlyRestore =
+      moves.every(([action]) => action === 'restore' || action === 'mistake') && manifest.good.replicas !== 1;
     if (isOnlyRestore) assert.ok(cluster.takeLongestGapMs() <= MAX_RESTORE_GAP_MS, 'writes stop for minutes');
-    ACTIONS.revert(world);
+    ACTIONS.revert(world, 0);
     await cluster.until(cluster.isSettled, 'the cluster is Ready with a good spec', LIMIT_MS);
     assert.ok(pods.created <= (moves.length + 1) * 5 * PODS_PER_MEMBER_AND_MOVE, `${pods.created} Pods were created`);
     assert.deepEqual([...pods.problems, ...harness.violations], []);

@@ -3,15 +3,17 @@
  * The result is derived in every reconcile, and the next status write records it.
  */
 
-import { CONTAINER } from '../../../../api/names.ts';
+import type { EtcdMemberSpec } from '../../../../api/generated/etcdmember.gen.ts';
+import { CLIENT_TLS_VOLUME, CONTAINER, PEER_TLS_VOLUME } from '../../../../api/names.ts';
 import { restartRelevantSpec } from '../../../../api/restart-part.ts';
-import { type ServedSettings, withServedSettings } from '../../../../api/served-settings.ts';
+import { type ServedSettings, servedMetadata, withServedSettings } from '../../../../api/served-settings.ts';
 import { equalJson } from '../../../../api/util/equal-json.ts';
 import { fingerprint } from '../../../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../../../api/util/omit-undefined.ts';
 import type { Observed } from '../../cluster/observed.ts';
-import { etcdContainer, type RevisionSlot, runsRevision, withCurrentRevision } from './revision.ts';
+import { etcdContainer, type RevisionSlot, runsRevision, usesTlsAlike, withCurrentRevision } from './revision.ts';
 import { canaryState, failureOf, findRollout, findState, mayHaveMigrated, type Rollout } from './rollout.ts';
+import { type Metadata, metadataRecord } from './template-metadata.ts';
 
 /** Returns the new current revision, or undefined to keep `served`. */
 type Advance = (
@@ -58,39 +60,92 @@ const toProvenRevision: Advance = (observed, served, slots, clusterID) => {
     : undefined;
 };
 
-/**
- * Once etcd may have migrated its data, the new version stays. Whatever else came with it can still be rolled back, so
- * the way back is the current revision with that version. In a cluster of one, that is so from the first restart on.
- */
-const toMigratedVersion: Advance = (observed, served, slots, clusterID) => {
-  const rollout = findRollout(observed, slots, clusterID);
-  if (rollout === undefined || !mayHaveMigrated(rollout, slots, clusterID)) return undefined;
-  const { spec } = rollout.update;
-  const { image } = etcdContainer(spec) ?? {};
-  const pod = rollout.current.spec.template.spec;
-  const containers = pod.containers.map((container) =>
-    container.name === CONTAINER ? { ...container, image } : container,
-  );
-  const restartHash = fingerprint([served.restartHash, spec.version, image]);
-  const { fixedHash: _, ...settings } = served;
-  const upgraded = { ...settings, restartHash, version: spec.version, pod: { ...pod, containers } };
-  return equalJson(restartRelevantSpec(withServedSettings(spec, upgraded)), restartRelevantSpec(spec))
-    ? undefined
-    : upgraded;
+/** A part of the update revision that no member can give up once it has taken effect. */
+type IrreversiblePart = {
+  readonly hasTakenEffect: (rollout: Rollout, slots: readonly RevisionSlot[], clusterID: string) => boolean;
+  /** Returns what changes in the current revision if it takes this part from the update revision. */
+  readonly take: (current: EtcdMemberSpec, update: EtcdMemberSpec) => Partial<ServedSettings>;
 };
+
+const podWith = ({ template: { spec } }: EtcdMemberSpec, etcd: object): ServedSettings['pod'] => ({
+  ...spec,
+  containers: spec.containers.map((container) =>
+    container.name === CONTAINER ? { ...container, ...etcd } : container,
+  ),
+});
+
+/** In a cluster of one, etcd may have migrated its data from the first restart on. */
+const VERSION: IrreversiblePart = {
+  hasTakenEffect: mayHaveMigrated,
+  take: (current, update) => ({
+    version: update.version,
+    pod: podWith(current, { image: etcdContainer(update)?.image }),
+  }),
+};
+
+type Named = { readonly name: string };
+
+const isForTls = ({ name }: Named): boolean => name === CLIENT_TLS_VOLUME || name === PEER_TLS_VOLUME;
+
+const withTlsOf = (current: readonly Named[] = [], update: readonly Named[] = []): readonly Named[] => [
+  ...current.filter((item) => !isForTls(item)),
+  ...update.filter(isForTls),
+];
+
+const TLS: IrreversiblePart = {
+  hasTakenEffect: ({ state, current, update }) => state === 'Irreversible' && !usesTlsAlike(current.spec, update.spec),
+  take: (current, update) => {
+    const volumeMounts = withTlsOf(etcdContainer(current)?.volumeMounts, etcdContainer(update)?.volumeMounts);
+    const volumes = withTlsOf(current.template.spec.volumes, update.template.spec.volumes);
+    return { tls: update.tls, pod: { ...podWith(current, { volumeMounts }), volumes } } as Partial<ServedSettings>;
+  },
+};
+
+/** Whatever else came in the same commit can still be rolled back, so the way back is the current revision with this part. */
+const toRevisionWith =
+  ({ hasTakenEffect, take }: IrreversiblePart): Advance =>
+  (observed, served, slots, clusterID) => {
+    const rollout = findRollout(observed, slots, clusterID);
+    if (rollout === undefined || !hasTakenEffect(rollout, slots, clusterID)) return undefined;
+    const { spec } = rollout.update;
+    const part = take(rollout.current.spec, spec);
+    const restartHash = fingerprint([served.restartHash, part]);
+    const advanced = omitUndefined({ ...served, ...part, restartHash, fixedHash: undefined }) as ServedSettings;
+    const isAll = equalJson(restartRelevantSpec(withServedSettings(spec, advanced)), restartRelevantSpec(spec));
+    return isAll ? undefined : advanced;
+  };
+
+/**
+ * Annotations may act only when a Pod is created. If the spec moves on before a Pod has started with them, they are as
+ * untried as an interrupted revision, and are dropped likewise.
+ */
+const toStartedAnnotations: Advance = (_, { previousMetadata, ...served }, slots) => {
+  const hasMovedOn = ({ member: { deleting, spec } }: RevisionSlot): boolean =>
+    !deleting && metadataRecord(servedMetadata(spec.template, served)) !== metadataRecord(spec.template.metadata);
+  return previousMetadata !== undefined && slots.some(hasMovedOn)
+    ? { ...served, metadata: { ...served.metadata, annotations: (previousMetadata as Metadata).annotations } }
+    : undefined;
+};
+
+const ADVANCES: readonly Advance[] = [
+  toStartedAnnotations,
+  toProvenRevision,
+  toRevisionWith(VERSION),
+  toRevisionWith(TLS),
+];
 
 export const withAdvancedRevision = (
   gathered: Observed,
   slots: readonly RevisionSlot[],
   clusterID: string | undefined,
 ): Observed => {
-  const advanced = (advance: Advance, observed: Observed): Observed => {
+  let observed = gathered;
+  for (const advance of ADVANCES) {
     const { quorum } = observed;
     const served = quorum?.status.servedSettings;
     const servedSettings = served && clusterID !== undefined ? advance(observed, served, slots, clusterID) : undefined;
-    return quorum && servedSettings
-      ? { ...observed, quorum: { ...quorum, status: { ...quorum.status, servedSettings } } }
-      : observed;
-  };
-  return advanced(toMigratedVersion, advanced(toProvenRevision, gathered));
+    if (quorum && servedSettings)
+      observed = { ...observed, quorum: { ...quorum, status: { ...quorum.status, servedSettings } } };
+  }
+  return observed;
 };

@@ -77,6 +77,10 @@ table('the state of a rollout', ({ rollout }) => rollout?.state, {
   'Pending before a member has TLS': [{ update: PEER_TLS }, 'Pending'],
   'Irreversible once one serves with peer TLS': [{ update: PEER_TLS, last: UPDATED }, 'Irreversible'],
   'Irreversible once one serves with client TLS': [{ update: clientTls(false), last: UPDATED }, 'Irreversible'],
+  'Soaking if another change came with TLS': [
+    { update: { ...PEER_TLS, options: { maxTxnOps: 256 } }, last: UPDATED },
+    'Soaking',
+  ],
   'Promoted while a member runs the previous minor version': [upgrading({}), 'Promoted'],
   'Promoted while that member does not respond': [upgrading({ is: 'silent' }), 'Promoted'],
   'Promoted until its new container has started': [upgrading({ is: 'creating', ...UPDATED }), 'Promoted'],
