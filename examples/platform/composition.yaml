@@ -24,6 +24,11 @@ spec:
             {{- $stalled := dict "Status" "False" "Reason" "NoCluster" "Message" "" }}
             {{- with $app.spec.etcd }}
             {{- $stalled = getResourceCondition "Stalled" $observed.cluster }}
+            {{- /* The observed cluster is still Ready for its previous spec when a commit is first rendered. */}}
+            {{- $cluster := dig "cluster" "resource" dict $observed }}
+            {{- $hasSpec := and (eq (dig "spec" "version" "" $cluster) .version) (eq (dig "spec" "storage" "size" "" $cluster) .size) }}
+            {{- $isObserved := eq (dig "status" "observedGeneration" 0 $cluster | int) (dig "metadata" "generation" -1 $cluster | int) }}
+            {{- $isReady := and $hasSpec $isObserved (eq (getResourceCondition "Ready" $observed.cluster).Status "True") }}
             ---
             apiVersion: etcd-operator.cozystack.io/v1alpha2
             kind: EtcdCluster
@@ -32,7 +37,7 @@ spec:
               name: {{ toJson $name }}
               annotations:
                 {{ setResourceNameAnnotation "cluster" }}
-                gotemplating.fn.crossplane.io/ready: "{{ (getResourceCondition "Ready" $observed.cluster).Status }}"
+                gotemplating.fn.crossplane.io/ready: "{{ ternary "True" "False" $isReady }}"
             spec:
               version: {{ toJson .version }}
               storage: {size: {{ toJson .size }}}

@@ -143,6 +143,9 @@ const updateQuorumStatus = async (
   return undefined;
 };
 
+const isReady = ({ conditions }: EtcdQuorumStatus): boolean =>
+  conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+
 /** Writes the statuses that have changed. If an update was deferred, returns the milliseconds until it is due. */
 export const updateStatus = async (
   ctx: ControllerContext,
@@ -165,9 +168,15 @@ export const updateStatus = async (
     ...(due === undefined ? [] : [[before, due.status] as const]),
   ]);
   if (delayMs > 0) return delayMs;
+  const writeMembers = () =>
+    Promise.all(members.map(({ member, status }) => writeMemberStatus(stepCtx, member, status)));
+  // The function trusts the EtcdQuorum's Ready as soon as the EtcdMembers say that their new spec has been observed.
+  const withdrawsReady = due !== undefined && isReady(before) && !isReady(due.status);
   try {
-    await Promise.all(members.map(({ member, status }) => writeMemberStatus(stepCtx, member, status)));
-    return await updateQuorumStatus(ctx, decision, state, signal, due);
+    if (!withdrawsReady) await writeMembers();
+    const waitMs = await updateQuorumStatus(ctx, decision, state, signal, due);
+    if (withdrawsReady) await writeMembers();
+    return waitMs;
   } catch (error) {
     if (isKubeError(error, ...STALE_READ_ERRORS)) return STALE_READ_REQUEUE_MS;
     throw error;

@@ -46,9 +46,14 @@ const assertTrace = async (ns: TestNamespace): Promise<void> => {
   for (const { metadata } of await podsOf(ns, NAME)) assert.match(tree, at(3, `Pod/${metadata.name}`));
 };
 
+const READY = '.status.conditions[?(@.type=="Ready")]';
+const READINESS = `{.spec.etcd.version} {.metadata.generation} {${READY}.status} {${READY}.observedGeneration}{"\\n"}`;
+
 const commitMissingVersion = async (ns: TestNamespace): Promise<void> => {
   const before = uidsOf(await podsOf(ns, NAME));
+  const watching = ns.kubectl(['get', APP, '--watch', '--request-timeout=20s', `--output=jsonpath=${READINESS}`]);
   await editEtcd(ns, { version: '3.6.99' });
+  assert.doesNotMatch(await watching, /^3\.6\.99 (\d+) True \1$/m, 'the App was Ready for the bad commit');
   await appHas(ns, 'Stalled', {
     status: 'True',
     reason: 'RolloutFailed',

@@ -26,6 +26,7 @@ import {
   isTakeoverRolledBack,
   oldMemberStatuses,
 } from '../takeover/state/old-members.ts';
+import { smallestUnexpandedSize } from '../updates/volume-expansion.ts';
 import { volumesToReplace } from '../updates/volume-replacement.ts';
 import { failedChange } from './failed-settings.ts';
 import { waitsAfterDrain } from './planned.ts';
@@ -305,6 +306,7 @@ export const evaluateProgress = (input: StatusInput): Progress => {
     !holds.some(({ isUnapplied }) => isUnapplied) &&
     moveProgress(input) === undefined &&
     volumesToReplace(s).length === 0 &&
+    smallestUnexpandedSize(s) === undefined &&
     takeoverProgress(input) === undefined &&
     hasNoAlarm(s) &&
     accessProblem(s) === undefined;

@@ -1,8 +1,11 @@
 /** Plays a sequence of commits and events, and checks what has to be true after any of them. */
+
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { Pod } from 'kubernetes-types/core/v1.js';
+import type { EtcdCluster, EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS, IMAGE_CHECK_ROLE, LABELS, ROLE_VOTER } from '../../../api/names.ts';
+import type { Stored } from '../../../runtime/ports/kube.ts';
 import { INJECT } from '../../bad-commits/members.ts';
 import { type Shape, specBefore } from '../../bad-commits/table.ts';
 import { INSTANT_PLATFORM } from '../../fakes/fake-platform.ts';
@@ -77,6 +80,40 @@ const watchPods = (world: World): { readonly problems: Set<string>; created: num
   return seen;
 };
 
+/** The parts of the spec that this Pod does not have. */
+const missingFrom = (pod: Pod, { version, options, resources, podMetadata, tls }: EtcdClusterSpec): string[] => {
+  const { labels, annotations } = pod.metadata ?? {};
+  const [etcd] = pod.spec?.containers ?? [];
+  const count = options?.snapshotCount;
+  const has = {
+    version: etcd?.image?.includes(`:v${version}`),
+    options: count === undefined || annotations?.[ANNOTATIONS.config]?.includes(`snapshot-count: ${count}`),
+    resources: resources?.requests?.cpu === undefined || etcd?.resources?.requests?.cpu === resources.requests.cpu,
+    podMetadata: labels?.team === podMetadata?.labels?.team,
+    tls: tls === undefined || hasPeerTls(pod),
+  };
+  return Object.entries(has).flatMap(([field, isThere]) => (isThere ? [] : field));
+};
+
+/** `kubectl wait` and Flux pass a commit as soon as its generation is Ready for a moment. */
+const watchReadiness = ({ cluster }: World, problems: Set<string>): void => {
+  let passed = cluster.harness.etcdCluster?.metadata.generation;
+  cluster.harness.store.onChange(({ object }) => {
+    if (object.kind !== 'EtcdCluster') return;
+    const { metadata, spec, status } = object as unknown as Stored<EtcdCluster>;
+    const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+    if (ready?.status !== 'True' || ready.observedGeneration !== metadata.generation || passed === metadata.generation)
+      return;
+    passed = metadata.generation;
+    const pods = cluster.memberPods().filter((pod) => pod.metadata.deletionTimestamp === undefined);
+    const missing = [
+      ...pods.flatMap((pod) => missingFrom(pod, spec)),
+      ...(pods.length > (spec.replicas ?? 3) ? ['replicas'] : []),
+    ];
+    for (const field of missing) problems.add(`a generation is Ready before spec.${field} has taken effect`);
+  });
+};
+
 /** Stops a controller that reconciles without a pause, because time would never advance. */
 const watchForLoops = ({ harness }: Cluster, problems: Set<string>): void =>
   harness.intercept((_, proceed) => {
@@ -133,6 +170,7 @@ export const runSequence = async (sequence: Sequence): Promise<void> => {
   harness.slowDown({ ...INSTANT_PLATFORM, attachMs: 4_000 });
   const pods = watchPods(world);
   watchForLoops(cluster, pods.problems);
+  watchReadiness(world, pods.problems);
   try {
     for (const [action, variant, seconds] of moves) {
       ACTIONS[action](world, variant);

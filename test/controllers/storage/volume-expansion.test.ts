@@ -25,6 +25,7 @@ const expanding = (test: (harness: Harness) => Promise<void>) =>
     harness.edit({ storage: { size: '2Gi' } });
     await untilReason(harness, 'Progressing', 'VolumeGrowing');
     assert.equal(condition(harness, 'Progressing')?.status, 'True');
+    assert.equal(condition(harness, 'Ready')?.status, 'False');
     await test(harness);
     driverReports(harness, '2Gi');
     await harness.settled();
