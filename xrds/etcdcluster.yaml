@@ -34,6 +34,12 @@ spec:
           type: string
           jsonPath: .status.conditions[?(@.type=="BackupHealthy")].reason
           description: State of the backups. Empty without spec.backup.
+        - {name: LAST BACKUP, type: date, jsonPath: .status.backups.lastSuccessfulTime, description: Age of the last snapshot.}
+        - {name: USED, type: string, jsonPath: .status.database.used, description: Share of the quota that the database uses.}
+        - name: EXPOSED
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Exposed")].status
+          description: Whether somebody who was not let in can reach the data.
         - {name: CLUSTER ID, type: string, priority: 1, jsonPath: .status.clusterID, description: etcd cluster ID.}
       schema:
         openAPIV3Schema:
@@ -3629,6 +3635,47 @@ spec:
                   properties:
                     size: {type: string, description: Size of each volume.}
                     quotaBackendBytes: {type: integer, format: int64, description: Quota of each member in bytes.}
+                database:
+                  type: object
+                  description: >-
+                    The database of the member that is closest to its quota. It is updated at most once a minute, when
+                    the size has changed by 1% of the quota or has doubled, and by at least 4 MiB.
+                  required: [sizeBytes, quotaBytes, used, time]
+                  properties:
+                    sizeBytes: {type: integer, format: int64, description: 'Size of the file, including free pages.'}
+                    quotaBytes: {type: integer, format: int64, description: Size at which etcd rejects writes.}
+                    used: {type: string, description: 'The size as a share of the quota, such as 42%.'}
+                    time: {type: string, format: date-time, description: When these values were last updated.}
+                specChanges:
+                  type: array
+                  description: The last 20 changes of the spec, newest last. kubectl etcd timeline shows them.
+                  items:
+                    type: object
+                    required: [generation, time, fields, outcome]
+                    properties:
+                      generation: {type: integer, format: int64, description: The metadata.generation after the change.}
+                      time: {type: string, format: date-time, description: When the operator first saw the change.}
+                      manager: {type: string, description: The field manager that made it. Unset if it only removed fields.}
+                      fields:
+                        type: array
+                        description: The first ten fields that it changed. Long values are cut off.
+                        items:
+                          type: object
+                          required: [field]
+                          properties:
+                            field: {type: string, description: 'Path of the field, such as spec.version.'}
+                            from: {type: string, description: The old value. Unset if the field was added.}
+                            to: {type: string, description: The new value. Unset if the field was removed.}
+                      moreFields: {type: integer, format: int32, description: Number of further fields that it changed.}
+                      outcome:
+                        type: string
+                        enum: [InProgress, Applied, Failed, Superseded]
+                        description: 'Failed: the cluster was Stalled. Superseded: the next change arrived first.'
+                      reason: {type: string, description: The reason of Stalled if it has failed.}
+                      endedAt: {type: string, format: date-time, description: When it got this outcome.}
+                recordedSpec:
+                  type: string
+                  description: The spec as JSON, with which the operator compares the next one to record specChanges.
                 smallestVolumeSize:
                   type: string
                   description: >-

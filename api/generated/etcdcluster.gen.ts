@@ -154,6 +154,10 @@ export type EtcdClusterNetworkPolicyMetricNamespaceSelectorMatchExpressionOperat
  */
 export type EtcdClusterSlowMembers = 'Avoid' | 'Report' | 'Ignore';
 export type EtcdClusterCrossplaneCompositionUpdatePolicy = 'Automatic' | 'Manual';
+/**
+ * Failed: the cluster was Stalled. Superseded: the next change arrived first.
+ */
+export type EtcdClusterSpecChangeOutcome = 'InProgress' | 'Applied' | 'Failed' | 'Superseded';
 
 /**
  * EtcdCluster describes an etcd cluster. The operator creates, updates and deletes the members to match it.
@@ -2684,6 +2688,75 @@ export interface EtcdClusterGrowth {
    */
   quotaBackendBytes?: number;
 }
+/**
+ * The database of the member that is closest to its quota. It is updated at most once a minute, when the size has changed by 1% of the quota or has doubled, and by at least 4 MiB.
+ */
+export interface EtcdClusterDatabase {
+  /**
+   * Size of the file, including free pages.
+   */
+  sizeBytes: number;
+  /**
+   * Size at which etcd rejects writes.
+   */
+  quotaBytes: number;
+  /**
+   * The size as a share of the quota, such as 42%.
+   */
+  used: string;
+  /**
+   * When these values were last updated.
+   */
+  time: string;
+}
+export interface EtcdClusterSpecChangeField {
+  /**
+   * Path of the field, such as spec.version.
+   */
+  field: string;
+  /**
+   * The old value. Unset if the field was added.
+   */
+  from?: string;
+  /**
+   * The new value. Unset if the field was removed.
+   */
+  to?: string;
+}
+export interface EtcdClusterSpecChange {
+  /**
+   * The metadata.generation after the change.
+   */
+  generation: number;
+  /**
+   * When the operator first saw the change.
+   */
+  time: string;
+  /**
+   * The field manager that made it. Unset if it only removed fields.
+   */
+  manager?: string;
+  /**
+   * The first ten fields that it changed. Long values are cut off.
+   */
+  fields: EtcdClusterSpecChangeField[];
+  /**
+   * Number of further fields that it changed.
+   */
+  moreFields?: number;
+  /**
+   * Failed: the cluster was Stalled. Superseded: the next change arrived first.
+   */
+  outcome: EtcdClusterSpecChangeOutcome;
+  /**
+   * The reason of Stalled if it has failed.
+   */
+  reason?: string;
+  /**
+   * When it got this outcome.
+   */
+  endedAt?: string;
+}
 export interface EtcdClusterStalledBySource {
   /**
    * The field, such as spec.resources. Unset for a patch of a generated object.
@@ -2825,6 +2898,18 @@ export interface EtcdClusterStatus {
    * What the operator has raised under growUpTo. Each value applies where the spec has a lower one.
    */
   growth?: EtcdClusterGrowth;
+  /**
+   * The database of the member that is closest to its quota. It is updated at most once a minute, when the size has changed by 1% of the quota or has doubled, and by at least 4 MiB.
+   */
+  database?: EtcdClusterDatabase;
+  /**
+   * The last 20 changes of the spec, newest last. kubectl etcd timeline shows them.
+   */
+  specChanges?: EtcdClusterSpecChange[];
+  /**
+   * The spec as JSON, with which the operator compares the next one to record specChanges.
+   */
+  recordedSpec?: string;
   /**
    * Size of the smallest member volume, set only while it is smaller than spec.storage.size. You can lower spec.storage.size to this value to revert the expansion.
    */

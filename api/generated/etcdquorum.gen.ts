@@ -1903,6 +1903,10 @@ export interface EtcdQuorumRestoring {
    */
   revisionBefore?: string;
   /**
+   * When the replaced cluster was closed to clients.
+   */
+  closedAt?: string;
+  /**
    * When all members of the replaced cluster were confirmed stopped.
    */
   stoppedAt?: string;
@@ -1993,6 +1997,10 @@ export interface EtcdQuorumPastRestore {
    * Finish time.
    */
   at: string;
+  /**
+   * When the replaced cluster was closed to clients.
+   */
+  closedAt?: string;
   /**
    * When all members of the replaced cluster were confirmed stopped.
    */
@@ -2242,6 +2250,27 @@ export interface EtcdQuorumGrowth {
    * Quota of each member in bytes.
    */
   quotaBackendBytes?: number;
+}
+/**
+ * The database of the member that is closest to its quota. It is updated at most once a minute, when the size has changed by 1% of the quota or has doubled, and by at least 4 MiB.
+ */
+export interface EtcdQuorumDatabase {
+  /**
+   * Size of the file, including free pages.
+   */
+  sizeBytes: number;
+  /**
+   * Size at which etcd rejects writes.
+   */
+  quotaBytes: number;
+  /**
+   * The size as a share of the quota, such as 42%.
+   */
+  used: string;
+  /**
+   * When these values were last updated.
+   */
+  time: string;
 }
 /**
  * Whether the members are fit for external clients. Set only with spec.externalNames.
@@ -2922,6 +2951,10 @@ export interface EtcdQuorumStatus {
    * What the operator has raised under growUpTo. Each value applies where the spec has a lower one.
    */
   growth?: EtcdQuorumGrowth;
+  /**
+   * The database of the member that is closest to its quota. It is updated at most once a minute, when the size has changed by 1% of the quota or has doubled, and by at least 4 MiB.
+   */
+  database?: EtcdQuorumDatabase;
   /**
    * Size of the smallest member volume, set only while it is smaller than its EtcdMember requests.
    */

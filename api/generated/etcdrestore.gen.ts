@@ -578,7 +578,7 @@ export interface EtcdRestoreStatus {
    */
   lost?: string;
   /**
-   * When the members stopped serving the replaced data.
+   * When the cluster was closed to clients.
    */
   stoppedAt?: string;
   /**

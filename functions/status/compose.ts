@@ -40,6 +40,7 @@ import { checkRenderVersion } from '../composing/step-input.ts';
 import { checkNames, withNameCheck } from '../composing/taken-names.ts';
 import { findObjectProblems } from './object-problems.ts';
 import { withSources } from './sources.ts';
+import { type Outcome, recordSpecChanges } from './spec-changes.ts';
 import { findStall } from './stall.ts';
 
 /** Excludes conditions, which Crossplane writes from a separate list in the response. */
@@ -113,6 +114,7 @@ const respondWithStatus = (
   const status = {
     ...projectedStatus(request, cluster),
     ...details,
+    ...recordSpecChanges(request, hasOutcome ? outcomeOf(reported, ready) : undefined),
     ...omitUndefined({
       observedGeneration: isCurrent ? cluster.generation : cluster.status.observedGeneration,
       stalledBy: stall?.stalledBy,
@@ -135,6 +137,14 @@ const respondWithStatus = (
     // drop that event, hence the short TTL.
     ttlSeconds: Math.min(isCurrent ? ttlSeconds(request, cluster) : UNSETTLED_SECONDS, ...secondsToDue),
   });
+};
+
+const outcomeOf = (conditions: readonly Condition[], ready: Ready): Outcome => {
+  const stalled = conditions.find(({ type, status }) => type === 'Stalled' && status === 'True');
+  if (stalled !== undefined) return { outcome: 'Failed', reason: stalled.reason };
+  return ready === 'True' || conditions.some(({ reason }) => reason === 'Paused')
+    ? { outcome: 'Applied' }
+    : { outcome: 'InProgress' };
 };
 
 /**
@@ -173,6 +183,7 @@ export const respondBlocked = (
       resource: desiredCluster(request, {
         ...projectedStatus(request, cluster),
         ...details,
+        ...recordSpecChanges(request, { outcome: 'Failed', reason }),
         ...omitUndefined({ observedGeneration: cluster.generation }),
       }),
       ready: 'False',
@@ -350,6 +361,7 @@ const fromQuorum = (status: EtcdQuorumStatus, cluster: Cluster): ProjectedStatus
     ...omitUndefined({
       certificatesExpireAt: status.certificatesExpireAt,
       smallestVolumeSize: isOwn ? status.smallestVolumeSize : undefined,
+      database: isOwn ? status.database : undefined,
       growth: isOwn ? status.growth : undefined,
       authEnabled: status.authEnabled,
       lastRecovery,

@@ -27,7 +27,10 @@ const actionsText = (page: Page, { actions, keptBy }: Pick<ClusterExplanation, '
     colourize(page, 'bold', 'What you can do'),
     ...commandsText(page, actions),
     ...(isEdited && keptBy !== undefined
-      ? indented(page, `${keptBy} manages this EtcdCluster: change it in Git, because a direct edit would be reverted.`)
+      ? indented(
+          page,
+          `${keptBy} manages this EtcdCluster: change the manifest that it works from, because a direct edit would be reverted.`,
+        )
       : []),
   ];
 };

@@ -333,7 +333,7 @@ describe('explain', () => {
     assert.equal(found.serving, true);
     assert.equal(found.waitsFor?.reason, 'UpgradeRefused');
     assert.deepEqual(commands(found), ['kubectl edit etcdcluster demo -n team-a']);
-    assert.match(explanationText(page, found), /Argo CD \(etcd-prod\) manages this EtcdCluster: change it in Git/);
+    assert.match(explanationText(page, found), /Argo CD \(etcd-prod\) manages this EtcdCluster: change the manifest/);
     harness.close();
   });
 

@@ -62,7 +62,7 @@ export type ClusterExplanation = Pick<ClusterHealth, 'needsUser'> & {
   readonly consents: readonly RecoveryChoice[];
   /** Members that are running but unresponsive while the operator offers only a snapshot. They may have more data. */
   readonly unheard: readonly string[];
-  /** The GitOps tool that manages the EtcdCluster and would revert a direct edit. */
+  /** The owner or GitOps tool that manages the EtcdCluster and would revert a direct edit. */
   readonly keptBy?: string;
   readonly pages: readonly string[];
   /** The last decision that the controller recorded. */
@@ -83,8 +83,10 @@ export const runtimeProblem = (now: number, seenAt: string | undefined): string 
     : undefined;
 };
 
-/** Detects a GitOps tool that would revert a direct edit, by its tracking labels and annotations. */
-export const detectGitOpsTool = ({ labels = {}, annotations = {} }: ObjectMeta): string | undefined => {
+/** Detects what would revert a direct edit: an owner such as a composite resource, or else a GitOps tool. */
+export const findManager = ({ labels = {}, annotations = {}, ownerReferences }: ObjectMeta): string | undefined => {
+  const owner = ownerReferences?.find(({ controller }) => controller === true);
+  if (owner !== undefined) return `${owner.kind}/${owner.name}`;
   const argo = annotations['argocd.argoproj.io/tracking-id']?.split(':')[0];
   if (argo !== undefined) return `Argo CD (${argo})`;
   const flux = labels['kustomize.toolkit.fluxcd.io/name'] ?? labels['helm.toolkit.fluxcd.io/name'];
@@ -358,7 +360,7 @@ export const buildExplanation = (
     actions: selectActions(remedies, about),
     consents,
     unheard: membersToWaitFor(observed, troubles, consents),
-    ...omitUndefined({ keptBy: etcdCluster === undefined ? undefined : detectGitOpsTool(etcdCluster.metadata) }),
+    ...omitUndefined({ keptBy: etcdCluster === undefined ? undefined : findManager(etcdCluster.metadata) }),
     pages: unique(
       remedies.flatMap(({ page }) => (page === undefined ? [] : [page])),
       (page) => page,

@@ -2,3 +2,5 @@
 export class CommandError extends Error {
   override readonly name = 'CommandError';
 }
+
+export class ClusterNotFoundError extends CommandError {}

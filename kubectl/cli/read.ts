@@ -21,8 +21,9 @@ import { SYSTEM_NAMESPACE } from '../advice/actions.ts';
 import { adoptedMembers } from '../cluster/adopted.ts';
 import { findRetained, formatRetention, type Retained } from '../cluster/deleted.ts';
 import { ifKnown, known, type ObservedCauses, type ObservedCluster, type Read } from '../cluster/observed.ts';
+import { buildOverview } from '../cluster/overview.ts';
 import type { CommandContext, Connection } from './command.ts';
-import { CommandError } from './command-error.ts';
+import { ClusterNotFoundError, CommandError } from './command-error.ts';
 import { readLastRenewal } from './read-lease.ts';
 
 /** Limits the event requests for unhealthy Pods, so as not to add load to a struggling API server. */
@@ -93,6 +94,20 @@ export const readDeleted = (
       .then(({ items }) => findRetained(items)),
   );
 
+/** Reads what `status` and the web UI list, in one namespace or in all. */
+export const readOverview = async (reader: Reader, namespace: string | undefined, now: () => number) => {
+  const [clusters, deleted, schedules] = await Promise.all([
+    readEtcdClusters(reader, namespace),
+    readDeleted(reader, namespace),
+    tryRead(
+      'the backups of clusters without spec.backup',
+      `list etcdsnapshotschedules ${inNamespace(namespace)}`,
+      reader.kube.list(resources.etcdsnapshotschedules, { namespace, ...reader }).then(({ items }) => items),
+    ),
+  ]);
+  return { clusters, overview: buildOverview(clusters, now(), namespace, deleted, schedules) };
+};
+
 const UNDELETE = 'apply the same EtcdCluster again to get its data back. See docs/guides/deletion.md';
 
 const notFoundError = async (reader: Reader, namespace: string, name: string): Promise<CommandError> => {
@@ -102,12 +117,12 @@ const notFoundError = async (reader: Reader, namespace: string, name: string): P
   ]);
   const found = ifKnown(deleted)?.deleted.find((cluster) => cluster.name === name);
   if (found !== undefined) {
-    return new CommandError(
+    return new ClusterNotFoundError(
       `EtcdCluster ${name} in namespace ${namespace} was deleted. Its volumes are retained ${formatRetention(found)}: ${UNDELETE}`,
     );
   }
   const names = ifKnown(others)?.items.map(({ metadata }) => metadata.name);
-  return new CommandError(
+  return new ClusterNotFoundError(
     [
       `Namespace ${namespace} has no EtcdCluster ${name}.`,
       ...(names === undefined

@@ -1,19 +1,23 @@
-/** Builds the result of `status` without a name. It uses only the EtcdClusters, so that one list request is enough. */
+/** Builds the result of `status` without a name. It needs no request for any single cluster. */
+
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { DeletedCluster, KeptVolume, Retained } from './deleted.ts';
 import { type ClusterHealth, evaluateHealth, severity } from './health.ts';
-import { known, missingIn, type NotShown, type Read } from './observed.ts';
+import { ifKnown, known, missingIn, type NotShown, type Read } from './observed.ts';
+import { assessFleet, type Protection } from './risks.ts';
 import { OUTPUT_VERSION } from './status.ts';
 
-export type ClusterOverview = Omit<ClusterHealth, 'serving'> & {
-  readonly name: string;
-  readonly namespace: string;
-  readonly serving?: boolean;
-  /** Serving members / desired members. */
-  readonly members?: string;
-  readonly version?: string;
-};
+export type ClusterOverview = Omit<ClusterHealth, 'serving'> &
+  Protection & {
+    readonly name: string;
+    readonly namespace: string;
+    readonly serving?: boolean;
+    /** Serving members / desired members. */
+    readonly members?: string;
+    readonly version?: string;
+  };
 
 export type ClusterStatusList = {
   readonly apiVersion: typeof OUTPUT_VERSION;
@@ -35,19 +39,12 @@ const withoutEmpty = ({ deleted, keptVolumes }: Retained): Partial<Retained> => 
   ...(keptVolumes.length === 0 ? {} : { keptVolumes }),
 });
 
-/** Lists all clusters, worst first. */
-export const buildOverview = (
-  etcdClusters: readonly EtcdCluster[],
-  now: number,
-  namespace: string | undefined,
-  retained: Read<Retained> = known({ deleted: [], keptVolumes: [] }),
-): ClusterStatusList => ({
-  apiVersion: OUTPUT_VERSION,
-  kind: 'ClusterStatusList',
-  ...omitUndefined({ namespace }),
-  at: new Date(now).toISOString(),
-  ...(retained.known ? withoutEmpty(retained.value) : { notShown: missingIn([retained]) }),
-  items: etcdClusters
+const listClusters = (
+  clusters: readonly EtcdCluster[],
+  schedules: Read<readonly EtcdSnapshotSchedule[]>,
+): ClusterOverview[] => {
+  const assess = assessFleet(clusters, ifKnown(schedules));
+  return clusters
     .map((etcdCluster) => {
       const name = etcdCluster.metadata.name ?? '';
       const { serving, ...health } = evaluateHealth({ name, etcdCluster, quorum: undefined, unreported: [] });
@@ -57,6 +54,7 @@ export const buildOverview = (
         namespace: etcdCluster.metadata.namespace ?? '',
         ...health,
         ...omitUndefined({ serving, members, version }),
+        ...assess(etcdCluster),
       };
       return { item, rank: severity(item, phase) };
     })
@@ -64,5 +62,22 @@ export const buildOverview = (
       (a, b) =>
         a.rank - b.rank || a.item.namespace.localeCompare(b.item.namespace) || a.item.name.localeCompare(b.item.name),
     )
-    .map(({ item }) => item),
+    .map(({ item }) => item);
+};
+
+/** Lists all clusters, worst first. */
+export const buildOverview = (
+  etcdClusters: readonly EtcdCluster[],
+  now: number,
+  namespace: string | undefined,
+  retained: Read<Retained> = known({ deleted: [], keptVolumes: [] }),
+  schedules: Read<readonly EtcdSnapshotSchedule[]> = known([]),
+): ClusterStatusList => ({
+  apiVersion: OUTPUT_VERSION,
+  kind: 'ClusterStatusList',
+  ...omitUndefined({ namespace }),
+  at: new Date(now).toISOString(),
+  ...(retained.known && withoutEmpty(retained.value)),
+  ...(retained.known && schedules.known ? {} : { notShown: missingIn([retained, schedules]) }),
+  items: listClusters(etcdClusters, schedules),
 });

@@ -22,6 +22,7 @@ import { type Cause, isAllWell, type State, unmentionedWarnings } from './health
 import { splitMessage } from './message.ts';
 import type { NotShown } from './observed.ts';
 import type { ClusterOverview, ClusterStatusList } from './overview.ts';
+import { countRisks, describeProtection } from './risks.ts';
 import type { Change, ClusterStatus, MemberStatus } from './status.ts';
 import { formatGrants, MAX_LISTED_USERS, summarizeUsers, type UserStatus } from './users.ts';
 
@@ -299,9 +300,22 @@ const clustersText = (page: Page, list: ClusterStatusList): string => {
     cluster.name,
     { text: STATE_LABELS[cluster.state], tone: TONES[cluster.state] },
     cluster.members ?? '-',
-    cluster.version ?? '-',
+    ...describeProtection(cluster, Date.parse(list.at)).map(
+      ({ text, isRisk }): Cell => (isRisk ? { text, tone: 'warn' } : text),
+    ),
     reasonSummary(cluster),
   ]);
-  const head = [...(isAll ? ['NAMESPACE'] : []), 'CLUSTER', 'STATE', 'MEMBERS', 'VERSION', 'REASON'];
-  return table(page, head, rows).join('\n');
+  const head = [
+    ...(isAll ? ['NAMESPACE'] : []),
+    'CLUSTER',
+    'STATE',
+    'MEMBERS',
+    'VERSION',
+    'USED',
+    'BACKUP',
+    'EXPOSED',
+    'REASON',
+  ];
+  const risks = countRisks(items);
+  return [...table(page, head, rows), ...(risks === '' ? [] : ['', `At risk: ${risks}.`])].join('\n');
 };

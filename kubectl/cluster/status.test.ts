@@ -248,8 +248,8 @@ describe('the cluster list', () => {
       ['quorum-lost', 'bootstrapping', 'changed', 'paused', 'settled'],
     );
     const [head = '', first = ''] = overviewText(page, list).split('\n');
-    assert.match(head, /^NAMESPACE +CLUSTER +STATE +MEMBERS +VERSION +REASON$/);
-    assert.match(first, /^team-a +quorum-lost +not serving +1\/3 +3\.6\.16 +QuorumLost: /);
+    assert.match(head, /^NAMESPACE +CLUSTER +STATE +MEMBERS +VERSION +USED +BACKUP +EXPOSED +REASON$/);
+    assert.match(first, /^team-a +quorum-lost +not serving +1\/3 +3\.6\.16 .* QuorumLost: /);
   });
   it('omits the recovery options', () => {
     const message = 'too few answer; if all is lost, add: recovery: {survivor: demo-0, acceptDataLoss: true}';
@@ -259,7 +259,7 @@ describe('the cluster list', () => {
       spec: {},
       status: { conditions: [lost] },
     } as unknown as EtcdCluster;
-    assert.match(overviewText(page, buildOverview([etcdCluster], NOW, undefined)), /QuorumLost: too few answer$/);
+    assert.match(overviewText(page, buildOverview([etcdCluster], NOW, undefined)), /QuorumLost: too few answer$/m);
   });
   it('names the namespace if it contains no cluster', () => {
     assert.match(overviewText(page, buildOverview([], NOW, 'team-a')), /^No EtcdClusters found in namespace team-a\./);

@@ -991,6 +991,7 @@ spec:
                         clusterID: {type: string, description: ID of the snapshot's source cluster.}
                         hash: {type: string, description: "etcd's hash of the keys, if the manifest has one to compare with."}
                     revisionBefore: {type: string, description: Last revision of the data being replaced.}
+                    closedAt: {type: string, format: date-time, description: When the replaced cluster was closed to clients.}
                     stoppedAt: {type: string, format: date-time, description: When all members of the replaced cluster were confirmed stopped.}
                     failed: {type: string, description: 'Why the restore was abandoned. While this is set, the controller deletes the objects it created for the restore.'}
                     failedReason: {type: string, description: Machine-readable reason for the failure.}
@@ -1011,6 +1012,7 @@ spec:
                       message: {type: string, description: Reason for the failure.}
                       since: {type: string, format: date-time, description: Start time.}
                       at: {type: string, format: date-time, description: Finish time.}
+                      closedAt: {type: string, format: date-time, description: When the replaced cluster was closed to clients.}
                       stoppedAt: {type: string, format: date-time, description: When all members of the replaced cluster were confirmed stopped.}
                       lostClusterID: {type: string, description: ID of the cluster whose data was to be replaced.}
                       clusterID: {type: string, description: ID of the cluster that replaced it.}
@@ -1135,6 +1137,17 @@ spec:
                   properties:
                     size: {type: string, maxLength: 64, description: Size of each volume.}
                     quotaBackendBytes: {type: integer, format: int64, minimum: 1, description: Quota of each member in bytes.}
+                database:
+                  type: object
+                  description: >-
+                    The database of the member that is closest to its quota. It is updated at most once a minute, when
+                    the size has changed by 1% of the quota or has doubled, and by at least 4 MiB.
+                  required: [sizeBytes, quotaBytes, used, time]
+                  properties:
+                    sizeBytes: {type: integer, format: int64, description: 'Size of the file, including free pages.'}
+                    quotaBytes: {type: integer, format: int64, description: Size at which etcd rejects writes.}
+                    used: {type: string, description: 'The size as a share of the quota, such as 42%.'}
+                    time: {type: string, format: date-time, description: When these values were last updated.}
                 smallestVolumeSize: {type: string, maxLength: 64, description: 'Size of the smallest member volume, set only while it is smaller than its EtcdMember requests.'}
                 externalAccess:
                   type: object

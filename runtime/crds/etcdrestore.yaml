@@ -327,7 +327,7 @@ spec:
                     clusterID: {type: string, description: etcd cluster ID.}
                     revision: {type: string, description: Revision at which the restored cluster started. etcd reports earlier revisions to watchers as compacted.}
                 lost: {type: string, description: Revisions of the replaced data that the restored data does not contain.}
-                stoppedAt: {type: string, format: date-time, description: When the members stopped serving the replaced data.}
+                stoppedAt: {type: string, format: date-time, description: When the cluster was closed to clients.}
                 servedAt: {type: string, format: date-time, description: When the cluster started serving the restored data.}
                 startTime: {type: string, format: date-time, description: Start time.}
                 completionTime: {type: string, format: date-time, description: When the run completed or failed.}

@@ -189,6 +189,39 @@ describe('the kubectl etcd ui page', () => {
     await page.context().close();
   });
 
+  test('names the risks of each cluster, and filters by them', async () => {
+    const { page } = await open({});
+    await page.getByText(/^At risk: \d without a backup/).waitFor();
+    await page.getByRole('searchbox').fill('without a backup');
+    assert.equal((await listed(page)).includes('demo'), true);
+    assert.match((await page.locator('.protection').first().textContent()) ?? '', /Backup\s*none/);
+    await page.context().close();
+  });
+
+  test("shows only the error for a cluster that is gone, and not another cluster's data", async () => {
+    const { page } = await open({});
+    await page.getByRole('link', { name: 'billing', exact: true }).click();
+    await page.getByRole('heading', { name: 'billing', level: 1 }).waitFor();
+    await page.evaluate("location.hash = location.hash.replace('billing', 'missing')");
+    await page.getByRole('alert').getByText('has no EtcdCluster missing').waitFor();
+    assert.deepEqual([await page.getByRole('heading').count(), await page.title()], [0, 'etcd: not found']);
+    await page.context().close();
+  });
+
+  test('says in view that its data is old while the server hangs', async () => {
+    const { page } = await open({ viewport: { width: 800, height: 300 } });
+    await page.mouse.wheel(0, 400);
+    plugin.kill('SIGSTOP');
+    const alert = page.getByRole('alert');
+    await alert
+      .getByText('Showing data from')
+      .waitFor()
+      .finally(() => plugin.kill('SIGCONT'));
+    assert.ok(((await alert.boundingBox())?.y ?? 0) >= 0);
+    await alert.waitFor({ state: 'detached' });
+    await page.context().close();
+  });
+
   test('reports a lost member, and that the command has exited', async () => {
     const { page } = await open({});
     await page.getByRole('link', { name: 'demo', exact: true }).click();

@@ -15,7 +15,7 @@ import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { compare, quantityToNumber } from '../../../api/util/quantity.ts';
 import { isKubeError, resources, type Stored } from '../../../runtime/ports/kube.ts';
-import { detectGitOpsTool } from '../../advice/explain.ts';
+import { findManager } from '../../advice/explain.ts';
 import { type Command, type CommandArgs, type CommandContext, type Connection, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, type Reader, readCluster, tryRead } from '../../cli/read.ts';
@@ -100,7 +100,7 @@ const collectRemarks = (
   desired: EtcdClusterSpec,
   members: number,
 ): readonly string[] => {
-  const gitOpsTool = detectGitOpsTool(metadata);
+  const manager = findManager(metadata);
   const fewest = Math.min(members, desired.replicas ?? members);
   return [
     ...(fewest < 3 && steps.some((step) => step.do === 'RestartMember')
@@ -117,7 +117,7 @@ const collectRemarks = (
     ...(metadata.annotations?.['crossplane.io/paused'] === 'true'
       ? ['Crossplane reconciliation is paused for this EtcdCluster, so changes take effect only after it is resumed']
       : []),
-    ...(gitOpsTool === undefined ? [] : [`${gitOpsTool} manages this EtcdCluster: make the change in Git`]),
+    ...(manager === undefined ? [] : [`${manager} manages this EtcdCluster: change the manifest that it works from`]),
   ];
 };
 

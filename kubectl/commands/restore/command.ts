@@ -5,7 +5,7 @@
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
-import { detectGitOpsTool } from '../../advice/explain.ts';
+import { findManager } from '../../advice/explain.ts';
 import { CLUSTER_ID_OPTION, parseAtFlag, parseClusterIDFlag } from '../../cli/archive-flags.ts';
 import type { Command, CommandArgs, Connection } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
@@ -109,7 +109,7 @@ const restoreAll = task<ClusterRestore>({
         restores,
         revision,
         restoreName: timestampedName(name, ctx.now()),
-        keptBy: etcdCluster === undefined ? undefined : detectGitOpsTool(etcdCluster.metadata),
+        keptBy: etcdCluster === undefined ? undefined : findManager(etcdCluster.metadata),
       },
       kubectl,
     );

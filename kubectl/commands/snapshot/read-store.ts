@@ -8,7 +8,7 @@ import type { HelperSource } from '../../../api/helper-pod.ts';
 import { withNameSuffix } from '../../../api/names.ts';
 import { isKubeError, resources } from '../../../runtime/ports/kube.ts';
 import { RUNTIME_LABEL, SYSTEM_NAMESPACE } from '../../advice/actions.ts';
-import { detectGitOpsTool } from '../../advice/explain.ts';
+import { findManager } from '../../advice/explain.ts';
 import type { CommandArgs, CommandContext } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, type Reader, tryRead } from '../../cli/read.ts';
@@ -134,7 +134,7 @@ export const readStore = async (
       ifExists: (rendered?.backup ?? quorum?.spec.backup ?? live?.spec.backup)?.ifExists,
       restore: (manifest ?? live)?.spec.bootstrap?.restore,
       hasSpec: (manifest ?? live) !== undefined,
-      keptBy: live && detectGitOpsTool(live.metadata),
+      keptBy: live && findManager(live.metadata),
       kubectl: connection.kubectl,
     });
   } catch (error) {

@@ -2,10 +2,10 @@
 
 import { type Command, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
-import { createReader, readCluster, readDeleted, readEtcdClusters } from '../../cli/read.ts';
+import { createReader, readCluster, readOverview } from '../../cli/read.ts';
 import { readUsers } from '../../cli/read-users.ts';
 import { EXIT_CODES, type State } from '../../cluster/health.ts';
-import { buildOverview, type ClusterStatusList } from '../../cluster/overview.ts';
+import type { ClusterStatusList } from '../../cluster/overview.ts';
 import { buildStatus, type ClusterStatus } from '../../cluster/status.ts';
 import { overviewText, statusText } from '../../cluster/status-text.ts';
 
@@ -44,9 +44,7 @@ export const status: Command = {
         const observed = await readCluster(reader, namespace, name, ctx.now);
         return buildStatus({ ...observed, users: await readUsers(reader, observed) });
       }
-      const from = isAll ? undefined : namespace;
-      const [etcdClusters, deleted] = await Promise.all([readEtcdClusters(reader, from), readDeleted(reader, from)]);
-      return buildOverview(etcdClusters, ctx.now(), from, deleted);
+      return (await readOverview(reader, isAll ? undefined : namespace, ctx.now)).overview;
     },
     text: async (page, report, ctx) =>
       isList(report)

@@ -170,13 +170,22 @@ describe('the timeline', () => {
     assert.equal(lines([], more, Date.parse('2026-01-01T01:30:00Z')).length, 1, '--since');
   });
 
-  it("shows who edited the spec, ignoring Crossplane's own fields", () => {
-    const managedFields = [
-      { manager: 'argocd', time: '2026-01-01T03:00:00Z', fieldsV1: { 'f:spec': { 'f:version': {} } } },
-      { manager: 'crossplane', time: '2026-01-01T03:00:01Z', fieldsV1: { 'f:spec': { 'f:crossplane': {} } } },
+  it('says who changed which fields, and how that ended', () => {
+    const specChanges = [
+      {
+        ...{ time: '2026-01-01T03:00:00Z', endedAt: '2026-01-01T03:00:50Z', manager: 'argocd-controller' },
+        ...{ fields: [{ field: 'spec.version', from: '3.6.16', to: '3.7.3' }], outcome: 'Applied' },
+      },
+      {
+        ...{ time: '2026-01-01T04:00:00Z', manager: 'my-tool', outcome: 'Failed', reason: 'RolloutFailed' },
+        ...{ fields: [{ field: 'spec.replicas', to: '5' }], moreFields: 2 },
+      },
+      { time: '2026-01-01T05:00:00Z', fields: [{ field: 'spec.replicas', from: '5' }], outcome: 'InProgress' },
     ];
-    assert.deepEqual(lines([], { etcdCluster: known({ metadata: { managedFields } }) }), [
-      '03:00:00            argocd last edited the spec: it sets version',
+    assert.deepEqual(lines([], { etcdCluster: known({ metadata: {}, status: { specChanges } }) }), [
+      '03:00:00      50 s  Spec changed by Argo CD: spec.version from 3.6.16 to 3.7.3; took effect',
+      '04:00:00            Spec changed by my-tool: spec.replicas set to 5, and 2 more; failed with RolloutFailed',
+      '05:00:00            Spec changed: spec.replicas removed (was 5); in progress',
     ]);
   });
 });

@@ -5,7 +5,6 @@
 
 import type { Event } from 'kubernetes-types/core/v1.js';
 import { type EventDetails, fromAnnotations } from '../../../api/event-details.ts';
-import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { hasTrait } from '../../../api/reason-traits.ts';
@@ -15,6 +14,7 @@ import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { TIMESTAMP } from '../../cluster/message.ts';
 import { ifKnown, missingIn, type NotShown, type ObservedCluster, type Read } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
+import { specChangeEntry } from './spec-changes.ts';
 
 export type Entry = {
   readonly at: string;
@@ -203,25 +203,6 @@ const snapshotEntries = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
   ];
 };
 
-/** Derives edits from managedFields, ignoring the part of the spec that Crossplane owns. */
-const editEntries = ({ metadata }: EtcdCluster): Entry[] =>
-  (metadata.managedFields ?? []).flatMap(({ manager = '?', time, subresource, fieldsV1 }) => {
-    const spec = (fieldsV1 as Record<string, object> | undefined)?.['f:spec'] ?? {};
-    const fields = Object.keys(spec).flatMap((key) =>
-      key.startsWith('f:') && key !== 'f:crossplane' ? [key.slice(2)] : [],
-    );
-    return time === undefined || subresource !== undefined || fields.length === 0
-      ? []
-      : [
-          {
-            at: time,
-            what: `${manager} last edited the spec`,
-            why: `it sets ${fields.join(', ')}`,
-            isTrouble: false,
-          },
-        ];
-  });
-
 export const isReason = (what: string): boolean => Object.hasOwn(REASONS, what);
 
 /** The operator emits some events once per volume, within moments and with messages that differ only in a timestamp. */
@@ -267,7 +248,7 @@ export const buildTimeline = (
     ),
   ];
   const entries = [
-    ...(etcdCluster === undefined ? [] : editEntries(etcdCluster)),
+    ...(etcdCluster?.status?.specChanges ?? []).map(specChangeEntry),
     ...restoreEntries(status),
     ...changes,
     ...(ifKnown(observed.snapshots) ?? []).flatMap(snapshotEntries),

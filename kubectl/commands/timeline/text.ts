@@ -30,7 +30,7 @@ export const timelineText = (page: Page, { entries, name, changesSince, notShown
       ...ofDay.flatMap((entry) => entryText(page, entry)),
     ]),
     wrap(
-      `${coverageText(changesSince)} Restarts and upgrades come from Kubernetes events, which expire after an hour. Snapshots, restores and recoveries are kept longer.`,
+      `${coverageText(changesSince)} Restarts come from Kubernetes events, which expire after an hour. Changes of the spec, snapshots, restores and recoveries are kept longer.`,
       page.width,
     ).map((line) => colourize(page, 'dim', line)),
     notShownText(page, notShown),

@@ -194,7 +194,8 @@ describe('the data for the page', () => {
   it('lists only the namespace that --namespace names', async () => {
     const ctx = createContext(createKube());
     const connect = async () => ({ ...(await ctx.connect()), isNamespaceExplicit: true });
-    assert.equal((await listClusters({ ...ctx, connect })).namespace, NAMESPACE);
+    const { namespace, isRestricted } = await listClusters({ ...ctx, connect });
+    assert.deepEqual([namespace, isRestricted], [NAMESPACE, undefined]);
   });
 
   it('lists clusters even if listing retained volumes times out', async () => {

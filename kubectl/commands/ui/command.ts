@@ -3,9 +3,8 @@ import { once } from 'node:events';
 import { isKubeError } from '../../../runtime/ports/kube.ts';
 import { type Command, type CommandContext, serializeReport } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
-import { createReader, readDeleted, readEtcdClusters, withPodStopEvents } from '../../cli/read.ts';
-import type { NotShown } from '../../cluster/observed.ts';
-import { buildOverview } from '../../cluster/overview.ts';
+import { createReader, readOverview, withPodStopEvents } from '../../cli/read.ts';
+import { ifKnown, type NotShown } from '../../cluster/observed.ts';
 import { buildStatus, type ClusterStatus } from '../../cluster/status.ts';
 import { readIssued } from '../certs/command.ts';
 import { loadExplanation } from '../explain/command.ts';
@@ -20,18 +19,15 @@ export const listClusters = async (ctx: CommandContext): Promise<ClusterList> =>
   const connection = await ctx.connect();
   const reader = createReader(connection, ctx);
   const read = async (namespace: string | undefined): Promise<ClusterList> => {
-    const [clusters, deleted] = await Promise.all([
-      readEtcdClusters(reader, namespace),
-      readDeleted(reader, namespace),
-    ]);
-    return buildClusterList(buildOverview(clusters, ctx.now(), namespace, deleted), clusters);
+    const { overview, clusters } = await readOverview(reader, namespace, ctx.now);
+    return buildClusterList(overview, clusters);
   };
   if (connection.isNamespaceExplicit === true) return await read(connection.namespace);
   try {
     return await read(undefined);
   } catch (error) {
     if (!(error instanceof CommandError)) throw error;
-    return await read(connection.namespace);
+    return { ...(await read(connection.namespace)), isRestricted: true };
   }
 };
 
@@ -85,7 +81,8 @@ export const loadClusterPage = async (
     withPodStopEvents(reader, observed, causes.events),
     scrapeMembers(ctx, buildStatus(observed)),
   ]);
-  const key = `${namespace}/${name}`;
+  // A cluster that is recreated under the same name has another database.
+  const key = ifKnown(observed.etcdCluster)?.metadata.uid ?? `${namespace}/${name}`;
   const history = recordSample(histories.get(key) ?? EMPTY_HISTORY, observed.now, pods);
   histories.set(key, history);
   return buildClusterPage({ observed, events, explanation, issued, history, scrapeErrors }, (rest, other = namespace) =>

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
-import { known } from '../../cluster/observed.ts';
 import { type Entry, mergeRepeats } from '../timeline/model.ts';
-import { buildPageTimeline, toolName, toPageEvents } from './events.ts';
+import { toPageEvents } from './events.ts';
 
 const time = (second: number): string => new Date(Date.parse('2026-01-01T00:00:00Z') + second * 1_000).toISOString();
 
@@ -15,7 +13,7 @@ test('titles reasons and operations in words, newest first, and leaves other tit
     { ...entry(1, 'AddMember demo-1', 'b'), until: time(13) },
     entry(2, 'Snapshot nightly', 'c'),
   ];
-  assert.deepEqual(toPageEvents(entries, []), [
+  assert.deepEqual(toPageEvents(entries), [
     { at: time(2), title: 'Snapshot nightly', detail: 'c', isWarning: false },
     { at: time(1), title: 'Add member demo-1', detail: 'b', durationMs: 12_000, isWarning: false },
     { at: time(0), title: 'Rolling update', reason: 'RollingOut', detail: 'a', isWarning: false },
@@ -24,7 +22,7 @@ test('titles reasons and operations in words, newest first, and leaves other tit
 
 test('merges events that differ only in a timestamp, and keeps the latest message', () => {
   const retained = (second: number): Entry => entry(second, 'VolumesRetained', `until ${time(second + 3_600.25)}`);
-  const events = toPageEvents(mergeRepeats([retained(0), entry(1, 'Deleting', 'x'), retained(1), retained(2)]), []);
+  const events = toPageEvents(mergeRepeats([retained(0), entry(1, 'Deleting', 'x'), retained(1), retained(2)]));
   assert.deepEqual(
     events.map(({ at, detail, durationMs }) => [at, detail, durationMs]),
     [
@@ -44,36 +42,4 @@ test('does not merge different members, separate incidents or operations', () =>
     pairs.map((pair) => mergeRepeats(pair).length),
     [2, 2, 2],
   );
-});
-
-test('names the tool behind a field manager', () => {
-  assert.deepEqual(
-    ['kubectl-client-side-apply', 'kubectl-edit', 'argocd-controller', 'kustomize-controller', 'helm', 'my-tool'].map(
-      toolName,
-    ),
-    ['kubectl apply', 'kubectl edit', 'Argo CD', 'Flux', 'Helm', 'my-tool'],
-  );
-});
-
-test('lists each edit of the spec once, except for subresources and Crossplane’s own field', () => {
-  const fieldsV1 = { 'f:spec': { '.': {}, 'f:replicas': {}, 'f:crossplane': {} } };
-  const managedFields = [
-    { manager: 'kubectl-patch', time: time(0), fieldsV1 },
-    { manager: 'kubectl', time: time(1), fieldsV1, subresource: 'status' },
-    { manager: 'crossplane', time: time(2), fieldsV1: { 'f:spec': { 'f:crossplane': {} } } },
-  ];
-  const cluster: Partial<EtcdCluster> = { metadata: { managedFields } };
-  const observed = {
-    ...{
-      name: 'demo',
-      namespace: 'team-a',
-      now: 0,
-      etcdCluster: known(cluster as EtcdCluster),
-      quorum: known(undefined),
-    },
-    ...{ members: known([]), pods: known([]), snapshots: known([]), restores: known([]) },
-  };
-  assert.deepEqual(buildPageTimeline(observed, known([])).events, [
-    { at: time(0), title: 'Last edit by kubectl patch', detail: 'Manages spec.replicas', isWarning: false },
-  ]);
 });

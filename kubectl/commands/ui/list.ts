@@ -6,6 +6,7 @@ import type { Reason } from '../../../api/reasons.ts';
 import { pluralize } from '../../../api/util/pluralize.ts';
 import type { State } from '../../cluster/health.ts';
 import type { ClusterOverview, ClusterStatusList } from '../../cluster/overview.ts';
+import { RISK_LABELS } from '../../cluster/risks.ts';
 import { listedCause, STATE_LABELS } from '../../cluster/status-text.ts';
 import { reasonTitle } from './words.ts';
 
@@ -13,7 +14,11 @@ import { reasonTitle } from './words.ts';
 export type DisplayState = State | 'Creating';
 
 export type ClusterRow = ClusterOverview & { readonly displayState: DisplayState };
-export type ClusterList = Omit<ClusterStatusList, 'items'> & { readonly items: readonly ClusterRow[] };
+export type ClusterList = Omit<ClusterStatusList, 'items'> & {
+  readonly items: readonly ClusterRow[];
+  /** Set if the user asked for all namespaces, but may list only one. */
+  readonly isRestricted?: true;
+};
 
 /** A cluster that has not bootstrapped by then may be stuck, for example because the operator is down. */
 const BOOTSTRAP_GRACE_MS = 10 * 60_000;
@@ -52,7 +57,7 @@ export const buildClusterList = (list: ClusterStatusList, clusters: readonly Etc
   return { ...list, items };
 };
 
-export const STATE_GROUPS = ['All', 'Needs attention', 'In progress', 'Healthy', 'Paused'] as const;
+export const STATE_GROUPS = ['All', 'Needs attention', 'At risk', 'In progress', 'Healthy', 'Paused'] as const;
 export type StateGroup = (typeof STATE_GROUPS)[number];
 
 const GROUP_BY_STATE: Readonly<Record<DisplayState, StateGroup>> = {
@@ -96,14 +101,21 @@ export const matchesText = (text: string, fields: readonly string[]): boolean =>
     .every((word) => searched.includes(word));
 };
 
-/** The text is matched against `namespace/name`, the state, the etcd version and the reason. */
+/** The text is matched against `namespace/name`, the state, the etcd version, the reason and the risks. */
 export const filterRows = (rows: readonly ClusterRow[], { text, group }: ListFilter): ClusterRow[] =>
   rows.filter((row) => {
     const { namespace, name, displayState: state, version = '' } = row;
     const reason = listedCause(row)?.reason ?? '';
     return (
-      (group === 'All' || groupOf(row) === group) &&
-      matchesText(text, [`${namespace}/${name}`, stateLabel(state), version, reason, reasonTitle(reason)])
+      (group === 'All' || (group === 'At risk' ? row.risks.length > 0 : groupOf(row) === group)) &&
+      matchesText(text, [
+        `${namespace}/${name}`,
+        stateLabel(state),
+        version,
+        reason,
+        reasonTitle(reason),
+        ...row.risks.map((risk) => RISK_LABELS[risk]),
+      ])
     );
   });
 

@@ -2,10 +2,12 @@
  * The page's HTTP server. It listens on the loopback interface and returns cluster data only to requests with its token. Other
  * websites open in the same browser can neither query it nor read its responses.
  */
+
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { ClusterNotFoundError } from '../../cli/command-error.ts';
 import { sanitize } from '../../util/terminal.ts';
 
 export type Site = {
@@ -84,11 +86,14 @@ export const servePage = async ({ script, style, routes }: Site, signal: AbortSi
     if (!hasToken(headers, token))
       return reject(401, 'Missing or invalid token. Open the URL that kubectl etcd ui printed.');
     const route = Object.hasOwn(routes, pathname) ? routes[pathname] : undefined;
-    if (route === undefined) return reject(404, 'Not route.');
+    if (route === undefined) return reject(404, 'Not found.');
     try {
       sendJson(response, 200, sanitize(await route(searchParams)));
     } catch (error) {
-      reject(502, sanitize(error instanceof Error ? error.message : String(error)));
+      reject(
+        error instanceof ClusterNotFoundError ? 404 : 502,
+        sanitize(error instanceof Error ? error.message : String(error)),
+      );
     }
   };
 

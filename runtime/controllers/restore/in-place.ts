@@ -40,7 +40,7 @@ const appendPastRestore = (
   restoring: EtcdQuorumRestoring,
   end: Pick<EtcdQuorumPastRestore, 'outcome' | 'reason' | 'message' | 'clusterID' | 'revisionAfter' | 'revisionBefore'>,
 ): EtcdQuorumPastRestore[] => {
-  const { id, restore, restoreUID, uri, clusterID, since, stoppedAt, revisionBefore, verified } = restoring;
+  const { id, restore, restoreUID, uri, clusterID, since, closedAt, stoppedAt, revisionBefore, verified } = restoring;
   const past = stepCtx.decision.clusterState.quorum?.status.pastRestores ?? [];
   return [
     ...past,
@@ -52,7 +52,7 @@ const appendPastRestore = (
       since,
       at: timestamp(stepCtx),
       lostClusterID: clusterID,
-      ...omitUndefined({ stoppedAt, revisionBefore, verified }),
+      ...omitUndefined({ closedAt, stoppedAt, revisionBefore, verified }),
       ...end,
     },
   ].slice(-MAX_HISTORY);
@@ -152,6 +152,7 @@ export const beginCutOver = duringRestore<'BeginCutOver'>(async (stepCtx, step, 
       since: timestamp(stepCtx),
       incarnation: step.incarnation,
     },
+    restoring: { ...restoring, closedAt: timestamp(stepCtx) },
   });
   return DONE;
 });

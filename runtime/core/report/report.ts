@@ -23,6 +23,7 @@ import { currentRecord } from '../takeover/record.ts';
 import { statefulSetMembers } from '../takeover/state/old-pods.ts';
 import { smallestUnexpandedSize } from '../updates/volume-expansion.ts';
 import { certificateStatus, certificatesCondition } from './certificate-report.ts';
+import { databaseStatus } from './database.ts';
 import { externalAccessStatus } from './external-access.ts';
 import { buildLossStatus } from './loss.ts';
 import { placementCondition } from './placement.ts';
@@ -80,6 +81,7 @@ const buildStatus = (decision: Decision, quorum: ObservedQuorum): EtcdQuorumStat
     members: `${serving}/${replicas}`,
     readyMembers: serving,
     version: runningVersions(s) ?? before.version,
+    database: databaseStatus(s, before.database),
     downgradableTo: preparedMinor(s, quorum),
     smallestVolumeSize: smallestUnexpandedSize(s),
     volumeClass: unchangedVolumeClass(s),

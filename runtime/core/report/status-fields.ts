@@ -57,6 +57,7 @@ const FIELDS = {
   clientCA: DETAIL,
   clientHost: DETAIL,
   conditionDetails: DETAIL,
+  database: DETAIL,
   leader: DETAIL,
   learners: DETAIL,
   memberGenerations: DETAIL,

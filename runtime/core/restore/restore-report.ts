@@ -215,7 +215,7 @@ const recordedFields = (observed: RestoreObserved): Partial<EtcdRestoreStatus> =
             ...(past?.outcome === 'Complete' ? { volumes: [...observed.volumes] } : {}),
           },
         }),
-    ...omitUndefined({ stoppedAt: of.stoppedAt }),
+    ...omitUndefined({ stoppedAt: of.closedAt ?? of.stoppedAt }),
     ...(past?.clusterID === undefined || past.revisionAfter === undefined
       ? {}
       : { after: { clusterID: past.clusterID, revision: past.revisionAfter }, servedAt: past.at }),

@@ -36,9 +36,10 @@ const assertCommandOutput = async (ns: TestNamespace): Promise<void> => {
 
   const [head = '', line = ''] = (await ns.kubectl(['get', 'etcdcluster'])).split('\n');
   assert.deepEqual(head.trim().split(/\s+/), [
-    ...['NAME', 'MEMBERS', 'VERSION', 'LEADER', 'PHASE', 'BACKUP', 'SYNCED', 'READY', 'COMPOSITION', 'AGE'],
+    ...['NAME', 'MEMBERS', 'VERSION', 'LEADER', 'PHASE', 'BACKUP', 'LAST', 'BACKUP', 'USED', 'EXPOSED'],
+    ...['SYNCED', 'READY', 'COMPOSITION', 'AGE'],
   ]);
-  assert.match(line, /^demo\s+3\/3\s+3\.6\.16\s+demo-[012]\s+Running\s+True\s+True\s/);
+  assert.match(line, /^demo\s+3\/3\s+3\.6\.16\s+demo-[012]\s+Running\s+0%\s+Unknown\s+True\s+True\s/);
   assert.match(await ns.kubectl(['get', 'etcd', 'demo', '--no-headers']), /^demo\s/, 'the short name works');
 
   await ns.kubectl(['scale', 'etcdcluster/demo', '--replicas=3']);

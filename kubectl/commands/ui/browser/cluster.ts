@@ -69,7 +69,7 @@ const diagnosisSection = (
     ${
       editRevertedBy === undefined
         ? nothing
-        : html`<p class="note">${editRevertedBy} manages this EtcdCluster and would revert a direct edit, so make the change in Git.</p>`
+        : html`<p class="note">${editRevertedBy} manages this EtcdCluster and would revert a direct edit, so change the manifest that it works from.</p>`
     }
     ${lastResort(explanation)}
     ${pages.length === 0 ? nothing : html`<p class="quiet note">Documentation: ${withDocLinks(pages.join(', '))}</p>`}

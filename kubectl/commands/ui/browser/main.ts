@@ -16,9 +16,13 @@ import { overviewPage } from './overview.ts';
 
 const POLL_INTERVAL_MS = 5_000;
 const REQUEST_TIMEOUT_MS = 30_000;
+/** A slow answer is still used, but the page says meanwhile that its data is old. */
+const LATE_AFTER_MS = 5_000;
 const FILTER_KEY = 'filter';
 
 class ServerError extends Error {}
+/** The server's answer is that there is nothing to show. */
+class NotFoundError extends ServerError {}
 
 const fetchJson = async (path: string, token: string): Promise<unknown> => {
   const response = await fetch(path, {
@@ -26,6 +30,7 @@ const fetchJson = async (path: string, token: string): Promise<unknown> => {
     signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
   });
   const body = (await response.json()) as { readonly error?: string };
+  if (response.status === 404) throw new NotFoundError(body.error);
   if (!response.ok) throw new ServerError(body.error ?? `The request failed with status ${response.status}.`);
   return body;
 };
@@ -63,7 +68,10 @@ const renderPage = (): void => {
     failure === undefined
       ? html`<p class="quiet">Updated at ${current?.updatedAt}. This page is read-only and refreshes every ${POLL_INTERVAL_MS / 1_000} seconds.</p>`
       : nothing;
-  render(html`<main>${alert}${current?.content()}${footer}</main>`, document.body);
+  render(
+    html`<main>${alert}<div class=${failure === undefined ? nothing : 'stale'}>${current?.content()}</div>${footer}</main>`,
+    document.body,
+  );
 };
 
 const setFilter = (next: ListFilter): void => {
@@ -92,15 +100,19 @@ const loadView = async (hash: string): Promise<View> => {
   };
 };
 
-const showFailure = (message: string): void => {
+/** Keeps the last data only if it is of the same page, and of something that may still exist. */
+const showFailure = (message: string, isGone = false): void => {
   failure = message;
+  if (isGone || current?.hash !== location.hash) current = undefined;
+  document.title = isGone ? 'etcd: not found' : 'etcd: not up to date';
   renderPage();
 };
 
 const refresh = async (): Promise<void> => {
   const { hash } = location;
+  const late = setTimeout(() => showFailure(failure ?? 'Waiting for an answer.'), LATE_AFTER_MS);
   try {
-    const view = await loadView(hash);
+    const view = await loadView(hash).finally(() => clearTimeout(late));
     // The user navigated elsewhere during the request.
     if (hash !== location.hash) return;
     const hasNavigated = current !== undefined && current.hash !== hash;
@@ -114,7 +126,8 @@ const refresh = async (): Promise<void> => {
     document.querySelector('h1')?.focus();
   } catch (error) {
     if (hash !== location.hash) return;
-    showFailure(error instanceof ServerError ? error.message : 'kubectl etcd ui is not responding. Start it again.');
+    const silence = 'kubectl etcd ui is not responding. Start it again, and open the new URL that it prints.';
+    showFailure(error instanceof ServerError ? error.message : silence, error instanceof NotFoundError);
   }
 };
 

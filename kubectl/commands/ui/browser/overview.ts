@@ -6,6 +6,7 @@ import { repeat } from 'lit-html/directives/repeat.js';
 import { pluralize } from '../../../../api/util/pluralize.ts';
 import { formatRetention } from '../../../cluster/deleted.ts';
 import { splitMessage } from '../../../cluster/message.ts';
+import { countRisks, describeProtection, type Figure } from '../../../cluster/risks.ts';
 import { listedCause } from '../../../cluster/status-text.ts';
 import {
   type ClusterList,
@@ -19,7 +20,7 @@ import {
   summarize,
 } from '../list.ts';
 import { formatTimestamps, reasonTitle } from '../words.ts';
-import { clusterStateLabel, notShownSection, type Renderable } from './components.ts';
+import { clusterStateLabel, notShownSection, type Renderable, statusLabel } from './components.ts';
 
 export type LinkTo = (namespace: string, name: string) => string;
 export type FilterControl = { readonly filter: ListFilter; readonly setFilter: (filter: ListFilter) => void };
@@ -32,7 +33,10 @@ const causeLine = (row: ClusterRow): Renderable => {
     : html`<p class="quiet cause">${reasonTitle(cause.reason)}: ${formatTimestamps(splitMessage(cause.message).facts.join('; '))}</p>`;
 };
 
-const clusterRow = (row: ClusterRow, linkTo: LinkTo): TemplateResult => html`
+const figure = ({ title, text, isRisk }: Figure): TemplateResult =>
+  html`<div><dt class="quiet">${title}</dt><dd>${isRisk ? statusLabel('warn', text) : text}</dd></div>`;
+
+const clusterRow = (row: ClusterRow, linkTo: LinkTo, now: number): TemplateResult => html`
   <li>
     <div>
       <a href=${linkTo(row.namespace, row.name)}>${row.name}</a>
@@ -43,7 +47,7 @@ const clusterRow = (row: ClusterRow, linkTo: LinkTo): TemplateResult => html`
       <p>${row.sentence}</p>
       ${causeLine(row)}
     </div>
-    <div class="quiet">${row.version === undefined ? nothing : `etcd ${row.version}`}</div>
+    <dl class="protection">${describeProtection(row, now).map(figure)}</dl>
   </li>
 `;
 
@@ -93,8 +97,9 @@ export const overviewPage = (list: ClusterList, linkTo: LinkTo, control: FilterC
   <header>
     <h1 tabindex="-1">etcd clusters</h1>
     <p class="sentence" role="status">${summarize(list.items)}</p>
+    ${countRisks(list.items) === '' ? nothing : html`<p>${statusLabel('warn', `At risk: ${countRisks(list.items)}.`)}</p>`}
     ${
-      list.namespace === undefined
+      list.isRestricted === undefined
         ? nothing
         : html`<p class="quiet">Showing only namespace ${list.namespace}, because you do not have permission to list etcdclusters in all namespaces.</p>`
     }
@@ -104,7 +109,7 @@ export const overviewPage = (list: ClusterList, linkTo: LinkTo, control: FilterC
     ${repeat(
       filterRows(list.items, control.filter),
       ({ namespace, name }) => `${namespace}/${name}`,
-      (row) => clusterRow(row, linkTo),
+      (row) => clusterRow(row, linkTo, Date.parse(list.at)),
     )}
   </ul>
   ${deletedSection(list, control.filter)} ${notShownSection(list.notShown ?? [])}
