@@ -128,7 +128,7 @@ export const INCIDENTS: readonly Incident[] = [
       await fillDatabase(session, cluster);
       assert.match(await follow('database-full', 'Diagnosis', {}, 'endpoint status'), /"DBSizeInUse" : \d{7}/);
       assert.match(await follow('database-full', 'Diagnosis', {}, 'etcd space'), /\/some\//);
-      await follow('database-full', 'Writes are refused');
+      await follow('database-full', 'Writes are refused', {}, ' del ');
       await until('Stalled', { status: 'False' });
     },
   },
@@ -145,6 +145,7 @@ export const INCIDENTS: readonly Incident[] = [
     name: 'the database is defragmented',
     impact: ['none', 'requests fail'],
     handle: async ({ follow }) => {
+      await follow('database-full', 'Writes are refused', {}, 'compact');
       await follow('database-full', 'Defragment');
     },
   },
