@@ -181,6 +181,7 @@ const TRAITS = {
   UserPending: [],
   AuthNotEnabled: ['blocksUser'],
   NamespaceNotAllowed: ['blocksUser'],
+  UserExpired: ['blocksUser'],
   PrefixNotAllowed: ['blocksUser'],
   TooManyUsers: ['blocksUser'],
   NameTaken: ['blocksUser'],

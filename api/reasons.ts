@@ -198,6 +198,8 @@ export const REASONS = {
     'EtcdUsers need authentication and client TLS. Add what the message names to the EtcdCluster, which locks out every client that does not log in or uses http.',
   NamespaceNotAllowed:
     "No rule in the cluster's spec.auth.allowUsers selects this namespace, so any earlier credentials are revoked. An administrator must label the namespace or add a rule.",
+  UserExpired:
+    'The time in spec.validUntil has passed, so the credentials are revoked. Delete the EtcdUser, or set a later time.',
   PrefixNotAllowed:
     'The cluster does not allow this namespace the prefix or access named in the message. Correct spec.permissions of the EtcdUser.',
   TooManyUsers: 'The namespace has reached its limit of EtcdUsers for this cluster. Delete one that is not needed.',

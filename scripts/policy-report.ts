@@ -8,6 +8,8 @@ export type Line = {
   readonly namespace: string;
   readonly name: string;
   readonly file: string;
+  /** What the API server would warn about. Absent if there is nothing. */
+  readonly warnings?: readonly string[];
 } & Preview &
   Partial<Rollout>;
 
@@ -74,6 +76,7 @@ const formatObject = (line: Line): string => {
   const messages = [
     ...perPolicy('refused by', line.refused),
     ...line.broken.map((problem) => `broken: ${problem}`),
+    ...(line.warnings ?? []).map((warning) => `warning: ${line.file}: ${warning}`),
     ...formatGiven(line.given),
     ...perPolicy('if enforced, refused by', line.audited.refused),
     ...perPolicy('if enforced, set by', line.audited.given),

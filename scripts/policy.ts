@@ -2,6 +2,7 @@
  * `npm run policy` evaluates EtcdPolicies offline against the manifests in a directory, for example before a merge. The
  * exit code is 0 if nothing is refused or broken, 1 if something is, and 2 for invalid arguments or files.
  */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Command, Option } from 'commander';
@@ -15,6 +16,7 @@ import { type Files, type Manifest, readFiles } from './policy-files.ts';
 import { EMPTY_PREVIEW, previewCluster, previewObject, previewRollout } from './policy-preview.ts';
 import { formatLines, formatReport, type Line, type Report, summarize } from './policy-report.ts';
 import { createValidator } from './policy-schema.ts';
+import { createWarner, type Warner } from './policy-warnings.ts';
 
 const root = join(import.meta.dirname, '..');
 
@@ -38,6 +40,7 @@ type Input = {
   readonly policies: readonly EtcdPolicy[];
   readonly was: readonly EtcdPolicy[] | undefined;
   readonly steps: readonly Struct[];
+  readonly warn: Warner;
 };
 
 const readInput = async ({ claims, policies, was }: Options): Promise<Input> => {
@@ -71,12 +74,14 @@ const readInput = async ({ claims, policies, was }: Options): Promise<Input> => 
     policies: next.policies,
     was: before?.policies,
     steps: composition.spec.pipeline.map(({ input }: { input: Struct }) => input),
+    warn: await createWarner(root),
   };
 };
 
-const previewManifest = ({ labels, policies, was, steps }: Input, manifest: Manifest): Line => {
+const previewManifest = ({ labels, policies, was, steps, warn }: Input, manifest: Manifest): Line => {
   const { kind, name, namespace, file, errors: mistakes } = manifest;
-  const line = { kind, namespace, name, file };
+  const warnings = mistakes.length > 0 ? [] : warn(kind, manifest.spec);
+  const line = { kind, namespace, name, file, ...(warnings.length > 0 && { warnings }) };
   if (mistakes.length > 0) return { ...line, ...EMPTY_PREVIEW, broken: mistakes };
   // The API server sets this label on every namespace.
   const namespaceLabels = { ...labels.get(namespace), 'kubernetes.io/metadata.name': namespace };

@@ -28,7 +28,7 @@ export function* nodesOf(schema: Schema, value: unknown, old?: unknown, path: re
 }
 
 /** CEL takes a JavaScript number for a double. */
-const toCel = (value: unknown): unknown =>
+export const toCel = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value ?? null), (_, part) => (Number.isInteger(part) ? BigInt(part) : part));
 
 const compiled = new Map<string, Expression>();

@@ -125,6 +125,10 @@ export interface EtcdUserSpec {
    */
   passwordSecretRef?: EtcdUserPasswordSecretRef;
   /**
+   * When the user expires, such as 2030-01-31T17:00:00Z. The operator then removes it from etcd. By default, it does not expire.
+   */
+  validUntil?: string;
+  /**
    * The keys that the user may access. An empty list revokes all access.
    */
   permissions: EtcdUserPermission[];

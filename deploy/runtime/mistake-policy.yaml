@@ -54,7 +54,7 @@ spec:
     # A minute from 60, an hour from 24, or not five fields. The operator and `kubectl etcd plan` parse all of it.
     - name: invalidSchedule
       expression: >-
-        variables.parts.filter(part, has(part[1].schedule) && (
+        variables.parts.filter(part, 'schedule' in part[1] && (
         part[1].schedule.matches(r'^((CRON_)?TZ=\S+\s+)?([-0-9,]*[-,])?([6-9][0-9]|[1-9][0-9]{2,})\b') ||
         part[1].schedule.matches(r'^((CRON_)?TZ=\S+\s+)?[-0-9,*/]+\s+([-0-9,]*[-,])?(2[4-9]|[3-9][0-9]|[1-9][0-9]{2,})\b') ||
         !part[1].schedule.matches(r'^((CRON_)?TZ=\S+\s+)?\s*(@\w+|[^\s=]+(\s+\S+){4})\s*$')))

@@ -22,6 +22,8 @@ const environment = new Environment({
   .registerType('Quantity', Quantity)
   .registerFunction('quantity(string): Quantity', (text: string) => new Quantity(text))
   .registerFunction('Quantity.compareTo(Quantity): int', (a: Quantity, b: Quantity) => BigInt(compare(a.text, b.text)))
+  .registerFunction('Quantity.isLessThan(Quantity): bool', (a: Quantity, b: Quantity) => compare(a.text, b.text) < 0)
+  .registerFunction('Quantity.isGreaterThan(Quantity): bool', (a: Quantity, b: Quantity) => compare(a.text, b.text) > 0)
   .registerFunction('isQuantity(string): bool', (text: string) => quantityToNumber(text) !== undefined)
   .registerFunction('list.sum(): int', (items: bigint[]) => items.reduce((sum, item) => sum + item, 0n))
   .registerFunction('string.replace(string, string): string', (text: string, from: string, to: string) =>

@@ -76,6 +76,8 @@ const suggestActions = (user: EtcdUser, reason: string, kubectl: Kubectl): reado
         ),
         editCluster('allowUser', 'add a rule for this namespace if none is meant to select it'),
       ];
+    case 'UserExpired':
+      return [editUser('set a later spec.validUntil if the access is still needed')];
     case 'PrefixNotAllowed':
       return [
         editUser('correct spec.permissions'),

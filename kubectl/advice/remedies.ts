@@ -142,6 +142,7 @@ const GROUPS = [
       'UserPending',
       'AuthNotEnabled',
       'NamespaceNotAllowed',
+      'UserExpired',
       'PrefixNotAllowed',
       'TooManyUsers',
       'LoginUnsupported',

@@ -89,6 +89,12 @@ spec:
                   required: [name]
                   properties:
                     name: {type: string, maxLength: 253, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$', description: Name of the Secret.}
+                validUntil:
+                  type: string
+                  format: date-time
+                  description: >-
+                    When the user expires, such as 2030-01-31T17:00:00Z. The operator then removes it from etcd. By
+                    default, it does not expire.
                 permissions:
                   type: array
                   description: The keys that the user may access. An empty list revokes all access.

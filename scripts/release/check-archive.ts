@@ -1,8 +1,10 @@
 /** The release file with which a CI job or an editor checks manifests, without a cluster or a checkout. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { objectSchema } from '../policy-schema.ts';
+import { WARNING_POLICIES } from '../policy-warnings.ts';
 import { definitions, parseKinds } from '../schema.ts';
 import { tarGz } from './archive.ts';
 import { root } from './bundle.ts';
@@ -30,6 +32,7 @@ export async function checkArchive(): Promise<Buffer> {
     ['baseline.yaml', await read('deploy/policy/baseline.yaml')],
     ['LICENSE', await read('LICENSE')],
   ]);
+  for (const path of WARNING_POLICIES) files.set(path, await read(path));
   for (const kind of parseKinds(texts)) {
     const schema = { $schema: 'http://json-schema.org/draft-07/schema#', ...objectSchema(kind) };
     // The name that kubeconform's templates and the public schema catalogs use.

@@ -168,7 +168,7 @@ const reconcile = async (pass: Pass, users: readonly User[]): Promise<number | u
     const found = ctx.caches.namespaces.get('', namespace);
     return found && (found.metadata.labels ?? {});
   };
-  const admissions = spec && admitUsers({ ...cluster, spec }, users, labelsOf);
+  const admissions = spec && admitUsers({ ...cluster, spec }, users, labelsOf, ctx.clock.now());
   const admissionOf = (user: User): Admission => knownOr(admissions?.get(user), undecided(user));
   // Without authentication, a client certificate gives access to everything, so none is issued or renewed.
   const managed = spec?.auth?.enabled === true ? users : [];

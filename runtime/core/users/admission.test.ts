@@ -22,7 +22,7 @@ const admit = (
   labels: Record<string, string> = { etcd: 'shared' },
 ): Admission[] => {
   const cluster = { namespace: 'etcd', name: 'demo', spec: { auth: { enabled: true, ...auth } } };
-  const admissions = admitUsers(cluster, users, () => labels);
+  const admissions = admitUsers(cluster, users, () => labels, 0);
   return users.map((user) => {
     const admission = admissions.get(user);
     assert.ok(admission?.known);
@@ -54,7 +54,7 @@ test('a namespace that no rule selects keeps nothing, but one whose labels are u
   const [admission] = admit({ allowUsers: [OWN_PREFIX] }, [user], {});
   assert.deepEqual([admission?.refusal?.reason, admission?.kept], ['NamespaceNotAllowed', undefined]);
   const cluster = { namespace: 'etcd', name: 'demo', spec: {} };
-  assert.equal(admitUsers(cluster, [user], () => undefined).get(user)?.known, false);
+  assert.equal(admitUsers(cluster, [user], () => undefined, 0).get(user)?.known, false);
 });
 
 test('the limit counts each namespace, prefers users in force and then the oldest, and removes none', () => {

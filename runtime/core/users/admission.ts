@@ -7,7 +7,7 @@ import { matchesSelector } from '../../../api/selectors.ts';
 import { DEFAULT_MAX_USERS_PER_NAMESPACE, etcdUserName, type NamespacedName } from '../../../api/users.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ConditionValue } from '../cluster/conditions.ts';
-import { type Fact, known, unknown } from '../cluster/fact.ts';
+import { type Fact, type Instant, known, unknown } from '../cluster/fact.ts';
 
 export type User = Stored<EtcdUser>;
 export type Permission = NonNullable<EtcdUserStatus['grants']>[number];
@@ -95,6 +95,12 @@ const admitUser = (user: User, cluster: UserCluster, allowed: readonly Permissio
   };
 };
 
+/** Expiry depends on nothing else, so it also applies while the namespace's labels are unknown. */
+const expire = ({ spec: { validUntil } }: User, now: Instant): Admission | undefined =>
+  validUntil === undefined || now < Date.parse(validUntil)
+    ? undefined
+    : { refusal: { reason: 'UserExpired', message: `spec.validUntil was ${validUntil}` }, kept: undefined };
+
 const isInForce = ({ status }: User): boolean => status?.grants !== undefined;
 
 const byAge = ({ metadata: a }: User, { metadata: b }: User): number =>
@@ -108,6 +114,7 @@ export const admitUsers = (
   cluster: UserCluster,
   users: readonly User[],
   labelsOf: (namespace: string) => Labels | undefined,
+  now: Instant,
 ): ReadonlyMap<User, Fact<Admission>> => {
   const limit = cluster.spec.auth?.maxUsersPerNamespace ?? DEFAULT_MAX_USERS_PER_NAMESPACE;
   const admissions = new Map<User, Fact<Admission>>();
@@ -119,6 +126,11 @@ export const admitUsers = (
     };
     let free = limit - own.filter(isInForce).length;
     for (const user of own.toSorted(byAge)) {
+      const expired = expire(user, now);
+      if (expired !== undefined) {
+        admissions.set(user, known(expired));
+        continue;
+      }
       if (!allowed.known) {
         admissions.set(user, allowed);
         continue;

@@ -114,6 +114,19 @@ describe('an EtcdUser', () => {
     assert.equal(secretText(harness, 'shop/other'), undefined);
   });
 
+  scenario('expires, and returns with a later time', async (harness) => {
+    const inMinutes = (minutes: number) => new Date(harness.clock.now() + minutes * MINUTE).toISOString();
+    editUser(harness, APP, { validUntil: inMinutes(2) });
+    await harness.advance(2 * MINUTE - 1_000);
+    assert.ok(canLogIn(harness, SECRET));
+    await harness.advance(31_000);
+    assertUsers(harness);
+    assert.equal(stateOf(harness, APP), 'False UserExpired');
+    editUser(harness, APP, { validUntil: inMinutes(600) });
+    await untilState(harness, APP);
+    assert.ok(canLogIn(harness, SECRET));
+  });
+
   scenario('loses what the cluster no longer allows, even if its Secret cannot be written', async (harness) => {
     harness.intercept((call, proceed) =>
       call.what === 'create secrets app-etcd'
