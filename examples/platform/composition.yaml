@@ -21,9 +21,7 @@ spec:
             {{- $name := $app.metadata.name }}
             {{- $observed := .observed.resources | default dict }}
             {{- $secret := printf "%s-etcd" $name }}
-            {{- $stalled := dict "Status" "False" "Reason" "NoCluster" "Message" "" }}
             {{- with $app.spec.etcd }}
-            {{- $stalled = getResourceCondition "Stalled" $observed.cluster }}
             {{- /* The observed cluster is still Ready for its previous spec when a commit is first rendered. */}}
             {{- $cluster := dig "cluster" "resource" dict $observed }}
             {{- $hasSpec := and (eq (dig "spec" "version" "" $cluster) .version) (eq (dig "spec" "storage" "size" "" $cluster) .size) }}
@@ -94,11 +92,15 @@ spec:
                   volumes: [{name: etcd, secret: {secretName: {{ toJson $secret }}}}]
                       {{- end }}
             ---
-            # This condition tells the team why a change has failed.
+            # These conditions tell the team why a change has failed, and whether its data is served and backed up.
             apiVersion: meta.gotemplating.fn.crossplane.io/v1alpha1
             kind: ClaimConditions
             conditions:
-              - type: Stalled
-                status: {{ toJson $stalled.Status }}
-                reason: {{ $stalled.Reason | default "NotReported" | toJson }}
-                message: {{ toJson $stalled.Message }}
+              {{- range $type, $source := dict "Stalled" "Stalled" "EtcdAvailable" "Available" "BackupHealthy" "BackupHealthy" }}
+              {{- $condition := dict "Status" (ternary "False" "Unknown" (eq $type "Stalled")) "Reason" "NoCluster" "Message" "" }}
+              {{- if $app.spec.etcd }}{{ $condition = getResourceCondition $source $observed.cluster }}{{ end }}
+              - type: {{ $type }}
+                status: {{ toJson $condition.Status }}
+                reason: {{ $condition.Reason | default "NotReported" | toJson }}
+                message: {{ toJson $condition.Message }}
+              {{- end }}

@@ -19,8 +19,10 @@ import { memberKey } from '../../functions/composing/slots.ts';
 import { type ClusterInNamespace, type Rendered, render } from '../../functions/policy/pipeline.ts';
 import type { Observed } from '../../runtime/core/cluster/observed.ts';
 import { type Decision, plan } from '../../runtime/core/plan.ts';
+import { failedChange } from '../../runtime/core/report/failed-settings.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
+import { isHalted } from '../../runtime/core/rollout/state/rollout.ts';
 import { listSuccessors } from '../../runtime/core/step-traits.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
 import type { Successors } from '../../runtime/core/successors.ts';
@@ -100,6 +102,18 @@ const applyStatus = (observed: Observed, decision: Decision): Observed => {
   };
 };
 
+/** While a change is held back or has failed, new Pods get the previous settings instead of those in the spec. */
+const applyAssigned = (
+  observed: Observed,
+  { step, clusterState: { rollout, slots } }: Decision,
+): Observed | undefined => {
+  const members = observed.members.map((member) => {
+    const assigned = isHalted(rollout) ? slots.find((slot) => slot.member.name === member.name)?.member : undefined;
+    return { ...(assigned ?? member), status: member.status };
+  });
+  return applyStep({ ...observed, members }, step);
+};
+
 /**
  * Simulated time per iteration. It exceeds the planner's short grace periods, such as that for an unneeded EtcdMember.
  */
@@ -137,7 +151,7 @@ const runUntilStable = (
     formerLeader = step.do === 'MoveLeader' && step.restarts !== undefined ? step.from : undefined;
     const needed = listSuccessors(decision.clusterState, step, DEFAULT_INSTALLATION);
     if (needed !== undefined) successors.push(needed);
-    const next = applyStep(observed, step);
+    const next = applyAssigned(observed, decision);
     const cause = causeOf(step);
     if (next !== undefined) observed = next;
     else if (cause !== undefined && hasUnreadyMember(observed)) {
@@ -147,7 +161,13 @@ const runUntilStable = (
       // Run once more, because the functions may react to the status that was just written.
       const now = JSON.stringify([cause?.reason, objects]);
       if (now === before)
-        return { waitsFor, successors, objects, steps: finalizeSteps(steps), ...omitUndefined({ stops: cause }) };
+        return {
+          waitsFor,
+          successors,
+          objects,
+          steps: finalizeSteps(steps),
+          ...omitUndefined({ stops: cause ?? failedChange(decision.clusterState) }),
+        };
       before = now;
     }
   }

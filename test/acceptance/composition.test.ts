@@ -60,6 +60,7 @@ const commitMissingVersion = async (ns: TestNamespace): Promise<void> => {
     pattern: /spec\.version/,
   });
   await appHas(ns, 'Ready', { status: 'False' });
+  for (const type of ['EtcdAvailable', 'BackupHealthy']) await appHas(ns, type, { status: 'True' });
   await etcdctl(ns, 'put', `/${NAME}/still`, 'served');
   await applyApp(ns);
   await appHas(ns, 'Stalled', { status: 'False' });

@@ -205,6 +205,7 @@ describe('kubectl etcd plan', () => {
       /^This creates a new cluster other with etcd 3\.6\.16 and 5 members, each with a volume of 2Gi\./,
     );
     assert.match(printed, /Created .*Service other-client/);
+    assert.match(printed, /members request 500m of CPU and 640 MiB of memory, and volumes of\s+10 GiB/);
   });
 
   it('shows that a new EtcdCluster with 0 replicas has no members', async () => {

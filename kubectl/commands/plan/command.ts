@@ -36,6 +36,7 @@ import { parseEdit, validateEdit } from './dry-run.ts';
 import { withNodeLabelCheck, withScheduleCheck } from './mistakes.ts';
 import { withNameCheck } from './names.ts';
 import { checkLowerQuota } from './quota.ts';
+import { describeRequests } from './requests.ts';
 import { forecastText } from './text.ts';
 import { readVolumes, withExpansionCheck } from './volumes.ts';
 
@@ -206,6 +207,7 @@ const planNewCluster = async (
         ? ['the cluster is not bootstrapped yet, so the operator restarts the bootstrap with the new spec']
         : []),
       ...(backup === undefined ? [] : [describeStart(backup.ifExists, quorum.spec.restore !== undefined)]),
+      ...(first === undefined ? [] : [describeRequests(members, backup?.continuous !== undefined)]),
     ],
   };
 };

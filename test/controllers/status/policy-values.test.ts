@@ -1,6 +1,9 @@
 /** A stall that a policy's value causes names that policy, with the controller and the functions together. */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { parse } from 'yaml';
 import { findCondition } from '../../../functions/composing/conditions.ts';
 import { POLICY_CRD } from '../../../functions/policy/pipeline.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
@@ -72,3 +75,19 @@ test("a new cluster that cannot start with a policy's default names it", async (
   harness.apply({});
   assert.match(await stalled('OutOfMemory'), /Check EtcdPolicy gold \(default for spec.resources.limits.memory\)\.$/);
 });
+
+for (const [version, runs] of [
+  ['3.6.14', '3.6.16'],
+  ['3.7.3', '3.7.3'],
+]) {
+  test(`the example policy makes a cluster that asks for etcd ${version} run ${runs}`, async (t) => {
+    const { harness, putPolicy } = setup(t);
+    const { spec } = parse(
+      await readFile(join(import.meta.dirname, '../../../examples/policies/patch-version.yaml'), 'utf8'),
+    );
+    putPolicy('patch-version', spec);
+    harness.apply({ version });
+    await harness.settled();
+    assert.equal(harness.etcdCluster?.status?.version, runs);
+  });
+}
