@@ -150,8 +150,7 @@ const LAZY: Readonly<Record<string, readonly string[]>> = {
   ],
   'kubectl/files/parse.ts': [],
   'kubectl/files/print.ts': [],
-  'kubectl/files/yaml-document.ts': [],
-  'kubectl/files/yaml-syntax.ts': [],
+  'kubectl/files/yaml.ts': [],
   'kubectl/commands/ui/assets.ts': [],
   'kubectl/commands/ui/browser/': [],
 };

@@ -136,7 +136,7 @@ const labelMistakes = (labels: unknown): Mistake[] =>
         }))
     : [{ path: ['metadata', 'labels'], message: 'metadata.labels must be a map; write "key: value" for each label' }];
 
-/** Fits an export of 10,000 clusters, and any unrelated file that a Git host accepts. */
+/** Fits a JSON export of 10,000 clusters, and any unrelated file that a Git host accepts. */
 const MAX_FILE_MIB = 128;
 
 /** A directory may also hold templates, encrypted files and other tools' data, which need not be valid YAML. */

@@ -53,7 +53,7 @@ const FILES = {
   'mixed/git-crypt.yaml': Buffer.from('\0GITCRYPT\0\xff!', 'latin1'),
   'mixed/jinja.yaml': '{% if etcd %}\napiVersion: druid.gardener.cloud/v1alpha1\nkind: Etcd\n{% endif %}',
   'mixed/project.yaml': '%{ if admin }\nclusterResourceWhitelist:\n- kind: Namespace\n%{ endif }',
-  'export.json': `${asJson('first')}${' '.repeat(MAX_FILE_BYTES)}${asJson('last')}`,
+  'export.json': `${asJson('first')}${' '.repeat(MAX_FILE_BYTES)}\n${asJson('last')}`,
   'no-byte-order-mark/a.yaml': Buffer.from(manifest('EtcdCluster', 'demo', '{version: 3.6.16}'), 'utf16le'),
   'empty/all.yaml': '',
   'rules/a.yaml': [

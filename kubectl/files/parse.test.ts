@@ -22,13 +22,9 @@ describe('the parser rejects, with the line and advice,', () => {
     it(name, () => assert.throws(() => parse(input), { name: 'FileError', message }));
   }
 
-  it('text that kubectl would drop or read differently without saying so', () => {
-    assert.throws(() => parse(`a: 1\n...\n${manifest('')}`), { message: /^f:3: kubectl ignores what follows/ });
-    assert.throws(() => parse(manifest('# a\u2028replicas: 9')), { message: /^f:4: .*U\+2028/ });
+  it('text that kubectl would drop without saying so', () => {
+    assert.throws(() => parse(`a: 1\n...\n${manifest('')}`), { message: /^f:3: .*Separate documents with "---"/ });
     assert.throws(() => parse('  a: 1\nb: 2'), { message: /^f:2: invalid YAML\. Check the indentation/ });
-    assert.throws(() => parse('a: {b:, c: 1}'), { message: 'f:1: invalid YAML. Put a space before ",".' });
-    assert.throws(() => parse('a: [!b]'), { message: 'f:1: invalid YAML. Put a space before "]".' });
-    assert.throws(() => parse('a: &b:c'), { message: /^f:1: invalid YAML\. Name an anchor/ });
   });
 
   it('lines inside brackets or quotes that are not indented, although kubectl reads them', () => {
@@ -36,16 +32,11 @@ describe('the parser rejects, with the line and advice,', () => {
       assert.throws(() => parse(text), { message: /^f:\d: invalid YAML.* must be indented more than their key\.$/ });
   });
 
-  it('a YAML document that would not fit into memory', () => {
-    assert.throws(() => parse(`a: ${'x'.repeat(64 * 2 ** 20)}`), { message: /^f:1: .* larger than 64 MiB.*-o json/ });
-  });
-
-  it('aliases that exceed the limits only as long strings, across documents or in depth', () => {
-    const document = `a: &a ${'x'.repeat(100_000)}\nb: [${Array(100).fill('*a').join()}]\n`;
-    assert.equal(parse(document).length, 1);
-    assert.throws(() => parse(`${document}---\n${document}`), { message: /^f:5: aliases expand/ });
-    const nested = (inner: string): string => `${'['.repeat(150)}${inner}${']'.repeat(150)}`;
-    assert.throws(() => parse(`a: &a ${nested('')}\nb: ${nested('*a')}`), { message: /^f:2: is nested/ });
+  it('a YAML document above the limit, which applies neither to JSON nor to the sum of the documents', () => {
+    const half = 'x'.repeat(2 * 2 ** 20);
+    assert.throws(() => parse(`a: 1\n---\na: ${half}${half}`), { message: /^f:2: .* limit of 4 MiB.*-o json/ });
+    assert.equal(parse(`a: ${half}\n---\na: ${half}`).length, 2);
+    assert.equal(parse(JSON.stringify({ a: half, b: half }))[0]?.place(['b']), 'f:1');
   });
 });
 

@@ -1,17 +1,17 @@
 /** Prints YAML that kubectl reads back unchanged. */
 import { Document, type Scalar, visit } from 'yaml';
 import { escapeControls, hasControls } from '../../api/util/plain-text.ts';
-import { resolveScalar } from './scalars.ts';
 
-/** kubectl reads these as strings, but YAML 1.1 readers such as PyYAML see times, dates and special keys. */
-const YAML_1_1_ONLY = /^(?:[-+]?\d[\d_]*(?::[0-5]?\d)+(?:\.[\d_]*)?|\d{4}-\d\d?-\d\d?(?:[Tt ].*)?|<<|=)$/;
+/** kubectl also reads spellings such as `0X1F` and `1_0e3` as numbers, which no version of YAML does. */
+const isNumberLike = (text: string): boolean => !Number.isNaN(Number(text.replaceAll(/^[-+]|_|(?<=^0b)[-+]/g, '')));
 
 /** Parsers disagree about tabs, and about whitespace at the start of a block scalar or at the end of its lines. */
 const FRAGILE_WHITESPACE = /\t|^\s|[^\S\n]\n|[^\S\n]$|\n\n$/;
 
 const needsQuotes = (text: string): boolean =>
-  resolveScalar(text) !== text ||
-  YAML_1_1_ONLY.test(text) ||
+  isNumberLike(text) ||
+  // PyYAML reads this as a special key.
+  text === '=' ||
   FRAGILE_WHITESPACE.test(text) ||
   // kubectl splits documents at a key with this prefix.
   text.startsWith('---') ||
@@ -19,7 +19,7 @@ const needsQuotes = (text: string): boolean =>
 
 /** One YAML document, ending with a line break. Control characters are escaped, so it is safe to print. */
 export const toYaml = (value: unknown): string => {
-  const document = new Document(value, { aliasDuplicateObjects: false });
+  const document = new Document(value, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
   visit(document, {
     Scalar: (_, node: Scalar) => {
       if (typeof node.value !== 'string') return;

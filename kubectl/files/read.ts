@@ -19,8 +19,7 @@ export class FileError extends Error {
   }
 }
 
-/** Parsing a typical YAML manifest takes 60 times the size of its text in memory. */
-export const MAX_FILE_MIB = 16;
+const MAX_FILE_MIB = 16;
 export const MAX_FILE_BYTES = MAX_FILE_MIB * 2 ** 20;
 
 const STDIN = '-';

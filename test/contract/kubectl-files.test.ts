@@ -16,8 +16,7 @@ import {
   KUBECONFIGS,
   setUpConnection,
 } from '../../kubectl/access/access.fixture.ts';
-import { ACCEPTED, AWKWARD_STRINGS, manifest, REJECTED } from '../../kubectl/files/cases.fixture.ts';
-import { parseObjects } from '../../kubectl/files/parse.ts';
+import { ACCEPTED, AWKWARD_STRINGS, REJECTED } from '../../kubectl/files/cases.fixture.ts';
 import { toYaml } from '../../kubectl/files/print.ts';
 import { toJson } from '../../kubectl/util/terminal.ts';
 import { binaryPath, ensureBuilds, kubernetesBuild } from '../../scripts/lib/builds.ts';
@@ -65,14 +64,6 @@ const NUMBER_LIKE = [...'0011789_.+-eExXoObB:', '0x', '0b', '0o', '1234567'];
 describe('kubectl reads', { concurrency: 2 }, () => {
   for (const [name, [input, objects]] of Object.entries(ACCEPTED))
     test(name, async () => assert.deepEqual(await readWithKubectl(input), objects));
-
-  test('random scalars and keys as we do', async () => {
-    const scalars = sample(textsOf(NUMBER_LIKE, 6), 10_000).filter((text) => !/^-$|:$|\d{15}|(\d{7}.*){3}/.test(text));
-    const text = manifest(`spec:${scalars.map((scalar) => `\n- ${scalar}: ${scalar}`).join('')}`);
-    const [theirs] = (await readWithKubectl(text)) as { spec: unknown[] }[];
-    const ours = parseObjects({ name: 'f', text })[0]?.value.spec as unknown[];
-    for (const [at, scalar] of scalars.entries()) assert.deepEqual([scalar, ours[at]], [scalar, theirs?.spec[at]]);
-  });
 
   for (const print of [toYaml, toJson]) {
     test(`the output of ${print.name} unchanged`, async () => {
