@@ -1,7 +1,5 @@
 /** Code that only some commands need. It is bundled into a separate file so that it does not slow down every start. */
 
-/** @public The bundler resolves the plugin's import of `socks` to this file. */
-export { SocksClient } from 'socks';
 export { computeScheduleTimes } from '../runtime/adapters/calendar.ts';
 export { DatabaseDamaged, verifyDatabaseStream } from '../runtime/agent/files/verified-database.ts';
 export { checkAdmission, checkPlacement } from '../runtime/controllers/preflight.ts';

@@ -1,5 +1,5 @@
 /**
- * Kubeconfigs, proxies and CAs, with what kubectl makes of them. access.test.ts holds the plugin to these results, and
+ * Kubeconfigs, proxies and CAs, with what kubectl makes of them. The unit tests hold the plugin to these results, and
  * test/contract/kubectl-files.test.ts holds kubectl to them. All servers run in the test's process.
  */
 import { once } from 'node:events';
@@ -101,14 +101,8 @@ export const CONNECTIONS: Readonly<Record<string, ConnectionCase>> = {
     cluster: { ...withoutCA, 'proxy-url': 'socks5://me:p%40ss@$socks5' },
     expected: 'failed',
   },
-  SSL_CERT_FILE: { cluster: withoutCA, env: { SSL_CERT_FILE: '$dir/cas/ca.pem' }, expected: 'direct' },
-  SSL_CERT_DIR: { cluster: withoutCA, env: { SSL_CERT_DIR: '$dir/absent:$dir/cas' }, expected: 'direct' },
   'a CA that the system lacks': { cluster: withoutCA, expected: 'failed' },
-  "the kubeconfig's CA replaces the system's": {
-    cluster: { 'certificate-authority': 'other.pem' },
-    env: { SSL_CERT_FILE: '$dir/cas/ca.pem' },
-    expected: 'failed',
-  },
+  'another CA than the server has': { cluster: { 'certificate-authority': 'other.pem' }, expected: 'failed' },
 };
 
 /** Starts an API server and three proxies that lead only to it. `route` tells how a request has arrived. */

@@ -1,23 +1,17 @@
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { getCACertificates, setDefaultCACertificates, type TLSSocket } from 'node:tls';
+import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import { CLIENT_AUTH, issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
 import { createKube } from '../../runtime/adapters/kube/kube-client.ts';
-import { isKubeError, resources } from '../../runtime/ports/kube.ts';
-import {
-  CONNECTIONS,
-  createTempDir,
-  KUBECONFIG_VALUES,
-  KUBECONFIGS,
-  listen,
-  setUpConnection,
-} from './access.fixture.ts';
-import { connect, readKubeconfigs } from './access.ts';
-import { resolveLogin } from './kubeconfig.ts';
+import { resources } from '../../runtime/ports/kube.ts';
+import { CONNECTIONS, createTempDir, listen, setUpConnection } from './access.fixture.ts';
+import { connect } from './access.ts';
 
 const root = issue({ subject: 'company', isCA: true });
 /** An intermediate CA. As for kubectl, the kubeconfig need not contain the root. */
@@ -46,7 +40,7 @@ const apiServer = (t: TestContext): Promise<number> =>
   );
 
 /** Writes a YAML kubeconfig with some credentials inline and others in files next to it. */
-const kubeconfig = async (t: TestContext, port: number, cluster: object = {}): Promise<string> => {
+const kubeconfig = async (t: TestContext, port: number, cluster: object = {}, otherUser?: object): Promise<string> => {
   const directory = await createTempDir(t);
   await writeFile(join(directory, 'ca.pem'), ca.certificate);
   await writeFile(join(directory, 'token'), 'word\n');
@@ -66,7 +60,7 @@ const kubeconfig = async (t: TestContext, port: number, cluster: object = {}): P
         cluster: { server, 'tls-server-name': 'api.internal', 'certificate-authority': 'ca.pem', ...cluster },
       },
     ],
-    users: [{ name: 'x', user }],
+    users: [{ name: 'x', user: otherUser ?? user }],
   };
   await writeFile(join(directory, 'config'), stringify(config));
   return join(directory, 'config');
@@ -96,42 +90,40 @@ describe('connects as kubectl does', () => {
       t.after(() => access.close());
       await createKube({ access })
         .get({ resource: resources.namespaces, name: 'x' })
-        .catch((error: unknown) => assert.ok(isKubeError(error, 'Unavailable'), String(error)));
+        .catch((error: unknown) => assert.match(String(error), /Unavailable|Socks5/));
       assert.equal(route(), connection.expected);
     });
   }
 });
 
-describe('reads a kubeconfig as kubectl does:', () => {
-  for (const [name, content] of Object.entries(KUBECONFIGS)) {
-    test(name, async (t) => {
-      const path = join(await createTempDir(t), 'config');
-      await writeFile(path, content);
-      const { server, namespace, insecure } = resolveLogin(await readKubeconfigs(path, {}), {}, 0);
-      assert.deepEqual({ server, namespace, insecure }, KUBECONFIG_VALUES);
-    });
-  }
+test("trusts the system's CAs if the kubeconfig names none", async (t) => {
+  const cluster = { 'certificate-authority': undefined };
+  const { config, env, route } = await setUpConnection(t, {
+    cluster,
+    env: { SSL_CERT_FILE: '$dir/cas/ca.pem' },
+    expected: 'direct',
+  });
+  // Node.js reads the system's CAs once, from the environment of the process.
+  const script = `import { connect } from ${JSON.stringify(import.meta.resolve('./access.ts'))};
+    import { get } from 'node:https';
+    const { access } = await connect({}, process.env, false);
+    get(access.server, await access.credentials(), () => process.exit());`;
+  await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], {
+    env: { ...env, KUBECONFIG: config },
+  });
+  assert.equal(route(), 'direct');
 });
 
-test('names the line of a mistake in a kubeconfig without quoting its content', async (t) => {
-  const path = join(await createTempDir(t), 'config');
-  const cases = {
-    'a: 1\ntoken: "geheim\\q"': '2: invalid YAML. Double the backslash, or use single quotes.',
-    'contexts:\n- name: a\n  context:\n    namespace: 2024': '4: namespace must be a string. Put it in quotes.',
-    '{"users": [\n{"user": {"password": 1234}}]}': '2: password must be a string. Put it in quotes.',
+test('sends each kind of credentials, but none without TLS', async (t) => {
+  const headersOf = async (user: object, cluster: object = {}): Promise<object> => {
+    const { access } = await connect({ kubeconfig: await kubeconfig(t, 1, cluster, user) }, {}, false);
+    return (await access.credentials()).headers;
   };
-  for (const [content, message] of Object.entries(cases)) {
-    await writeFile(path, content);
-    await assert.rejects(readKubeconfigs(path, {}), { name: 'KubeconfigError', message: `${path}:${message}` });
-  }
-});
-
-test('skips missing files in KUBECONFIG, but requires at least one', async (t) => {
-  const existing = await kubeconfig(t, 1);
-  const found = await readKubeconfigs(undefined, { KUBECONFIG: `/nix:${existing}` });
-  assert.deepEqual(
-    found.map(({ path }) => path),
-    [existing],
-  );
-  await assert.rejects(readKubeconfigs(undefined, { KUBECONFIG: '/nix:/nax' }), /No kubeconfig found at \/nix, \/nax/);
+  const exec = { command: process.execPath, args: ['-p', '\'{"status": {"token": "issued"}}\''] };
+  const oidc = { name: 'oidc', config: { 'id-token': 'expired', 'refresh-token': 'once' } };
+  assert.deepEqual(await headersOf({ exec }), { authorization: 'Bearer issued' });
+  assert.deepEqual(await headersOf({ 'auth-provider': oidc }), { authorization: 'Bearer expired' });
+  assert.deepEqual(await headersOf({ username: 'a', password: 'b' }), { authorization: `Basic ${btoa('a:b')}` });
+  assert.deepEqual(await headersOf({ token: 'a', as: 'b' }, { server: 'http://api' }), { 'impersonate-user': 'b' });
+  await assert.rejects(headersOf({ 'client-key': 'nix' }), /nix, which your kubeconfig references, cannot be read/);
 });

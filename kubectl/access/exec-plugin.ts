@@ -1,48 +1,56 @@
-/** Runs a kubeconfig's exec credential plugin, such as a cloud provider's. */
+/**
+ * Runs a kubeconfig's exec credential plugin, such as a cloud provider's. client-node can do so too, but it hides the
+ * plugin's prompts and sets no KUBERNETES_EXEC_INFO, so a login with a device code would hang.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { type ExecPlugin, KubeconfigError } from './kubeconfig.ts';
+import { resolve } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { exportCluster, type User } from '@kubernetes/client-node/dist/config_types.js';
+import { omitUndefined } from '../../api/util/omit-undefined.ts';
+import { KubeconfigError, type Login } from './kubeconfig.ts';
 
-export type PluginCredentials = { readonly token?: string; readonly certificate?: string; readonly key?: string };
+type ExecPlugin = {
+  readonly apiVersion?: string;
+  readonly command?: string | null;
+  readonly args?: readonly string[] | null;
+  readonly env?: readonly { readonly name: string; readonly value: string }[] | null;
+  readonly installHint?: string;
+  readonly interactiveMode?: string;
+  readonly provideClusterInfo?: boolean;
+};
 
-const text = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? value : undefined);
+const toBase64 = (pem: string | undefined): string | undefined => (pem ? btoa(pem) : undefined);
 
 /** `canPrompt` is whether there is a terminal on which the plugin may prompt. */
-export const runCredentialPlugin = async (plugin: ExecPlugin, canPrompt: boolean): Promise<PluginCredentials> => {
-  const { apiVersion, command, args, env, installHint, interactive, cluster } = plugin;
-  const isInteractive = interactive && canPrompt;
-  const info = {
-    apiVersion,
-    kind: 'ExecCredential',
-    spec: { interactive: isInteractive, ...(cluster && { cluster }) },
-  };
-  const child = spawn(command, args, {
-    env: { ...process.env, ...env, KUBERNETES_EXEC_INFO: JSON.stringify(info) },
+export const runCredentialPlugin = async (
+  { cluster, user: { exec, directory = '' } }: Pick<Login, 'cluster' | 'user'>,
+  canPrompt: boolean,
+): Promise<Pick<User, 'token' | 'certData' | 'keyData'>> => {
+  const { apiVersion, command, args, env, installHint, interactiveMode, provideClusterInfo }: ExecPlugin = exec;
+  if (!command) throw new KubeconfigError('The credential plugin in your kubeconfig has no command.');
+  const failure = (problem: string): KubeconfigError =>
+    new KubeconfigError(`The credential plugin ${command} in your kubeconfig ${problem}. ${installHint ?? ''}`.trim());
+  const interactive = canPrompt && interactiveMode !== 'Never';
+  const spec = { interactive, cluster: provideClusterInfo ? exportCluster(cluster).cluster : undefined };
+  const child = spawn(command.includes('/') ? resolve(directory, command) : command, args ?? [], {
+    env: {
+      ...process.env,
+      ...Object.fromEntries((env ?? []).map(({ name, value }) => [name, value])),
+      KUBERNETES_EXEC_INFO: JSON.stringify({ apiVersion, kind: 'ExecCredential', spec }),
+    },
     // The user sees the plugin's stderr. Its stdout contains the credentials, so it is captured.
-    stdio: [isInteractive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
+    stdio: [interactive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
   });
-  const chunks: Buffer[] = [];
-  child.stdout?.on('data', (chunk: Buffer) => chunks.push(chunk));
-  const hint = installHint === undefined ? '' : ` ${installHint}`;
-  let code: unknown;
+  const [[code], output] = await Promise.all([once(child, 'close'), text(child.stdout)]).catch(
+    (error: NodeJS.ErrnoException) => Promise.reject(failure(`could not be run: ${error.code}`)),
+  );
+  if (code !== 0) throw failure(`exited with code ${code}`);
   try {
-    [code] = await once(child, 'close');
-  } catch (error) {
-    const why = error instanceof Error && 'code' in error ? String(error.code) : 'failed to start';
-    throw new KubeconfigError(`The credential plugin ${command} in your kubeconfig could not be run: ${why}.${hint}`);
-  }
-  if (code !== 0)
-    throw new KubeconfigError(`The credential plugin ${command} in your kubeconfig exited with code ${code}.${hint}`);
-  try {
-    const { status } = JSON.parse(Buffer.concat(chunks).toString('utf8')) as { status?: Record<string, unknown> };
-    const login = {
-      token: text(status?.token),
-      certificate: text(status?.clientCertificateData),
-      key: text(status?.clientKeyData),
-    };
-    return Object.fromEntries(Object.entries(login).filter(([, value]) => value !== undefined));
+    const { token, clientCertificateData, clientKeyData } = JSON.parse(output).status;
+    return omitUndefined({ token, certData: toBase64(clientCertificateData), keyData: toBase64(clientKeyData) });
   } catch {
     // The parser's error would quote the output, which contains the credentials.
-    throw new KubeconfigError(`The credential plugin ${command} in your kubeconfig did not print an ExecCredential.`);
+    throw failure('did not print an ExecCredential');
   }
 };

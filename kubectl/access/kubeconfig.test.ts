@@ -1,90 +1,82 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
-import { type AccessFlags, type ConfigFile, resolveLogin } from './kubeconfig.ts';
+import { writeFile } from 'node:fs/promises';
+import { delimiter, dirname, join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { createTempDir, KUBECONFIG_VALUES, KUBECONFIGS } from './access.fixture.ts';
+import { type AccessFlags, type Login, loadLogin } from './kubeconfig.ts';
 
-const NOW = Date.parse('2026-01-01T00:00:00Z');
-const base64 = (text: string): string => Buffer.from(text).toString('base64');
+const save = async (t: TestContext, content: string | Buffer): Promise<string> => {
+  const path = join(await createTempDir(t), 'config');
+  await writeFile(path, content);
+  return path;
+};
 
-const file = (path: string, content: object): ConfigFile => ({ path, directory: `/home/me/${path}.d`, content });
-const first = file('a', {
-  'current-context': 'prod',
-  contexts: [{ name: 'prod', context: { cluster: 'prod', user: 'me', namespace: 'etcd' } }],
-  clusters: [{ name: 'prod', cluster: { server: 'https://prod:6443', 'certificate-authority': 'ca.pem' } }],
-  users: [{ name: 'me', user: { token: 'geheim', 'client-certificate-data': base64('PEM') } }],
+const FIRST = `current-context: prod
+contexts: [{name: prod, context: {cluster: prod, user: me, namespace: etcd}}]
+clusters: [{name: prod, cluster: {server: "https://prod:6443", certificate-authority: ca.pem}}]
+users: [{name: me, user: {token: geheim}}, {name: admin, user: {as: bob, as-groups: [admins]}}]`;
+
+const SECOND = `current-context: test
+contexts: [{name: prod, context: {cluster: elsewhere}}, {name: test, context: {cluster: test, user: robot}}]
+clusters: [{name: test, cluster: {server: "https://test:6443"}}]
+users: [{name: robot, user: {tokenFile: token}}]`;
+
+/** Lists both files in KUBECONFIG, after a missing and an empty one. */
+const setUp = async (t: TestContext): Promise<{ paths: string[]; login(flags?: AccessFlags): Promise<Login> }> => {
+  const paths = [await save(t, FIRST), await save(t, SECOND)];
+  const KUBECONFIG = ['/nix', await save(t, ''), ...paths].join(delimiter);
+  return { paths, login: (flags = {}) => loadLogin(flags, { KUBECONFIG }) };
+};
+
+test('the first file that defines a name wins, and paths start at the directory of their own file', async (t) => {
+  const { paths, login } = await setUp(t);
+  const [first = '', second = ''] = paths.map(dirname);
+  const { cluster, user, namespace } = await login();
+  assert.deepEqual(
+    [cluster.server, cluster.caFile, user.token, namespace],
+    ['https://prod:6443', join(first, 'ca.pem'), 'geheim', 'etcd'],
+  );
+  assert.equal((await login({ context: 'test' })).user.tokenFile, join(second, 'token'));
 });
-const second = file('b', {
-  'current-context': 'test',
-  contexts: [
-    { name: 'prod', context: { cluster: 'elsewhere', user: 'me' } },
-    { name: 'test', context: { cluster: 'test', user: 'robot' } },
-  ],
-  clusters: [{ name: 'test', cluster: { server: 'https://test:6443', 'insecure-skip-tls-verify': true } }],
-  users: [{ name: 'robot', user: { tokenFile: '/run/token', exec: null } }],
+
+test('flags override the context', async (t) => {
+  const { login } = await setUp(t);
+  const { cluster, user, namespace } = await login({ cluster: 'test', user: 'robot', namespace: 'x' });
+  assert.deepEqual([cluster.server, user.name, namespace], ['https://test:6443', 'robot', 'x']);
+  assert.equal((await login({ context: 'test' })).namespace, 'default');
+  assert.equal((await login({ server: 'other:6443' })).cluster.server, 'https://other:6443');
 });
-const login = (flags: AccessFlags = {}, files = [first, second]) => resolveLogin(files, flags, NOW);
 
-describe('kubeconfigs', () => {
-  it('are merged as in kubectl: the first file that defines a name wins', () => {
-    assert.deepEqual(login(), {
-      context: 'prod',
-      server: 'https://prod:6443',
-      namespace: 'etcd',
-      insecure: false,
-      ca: { file: '/home/me/a.d/ca.pem' },
-      certificate: { pem: 'PEM' },
-      token: 'geheim',
-    });
-  });
+test('a selection that cannot work is rejected with what to do', async (t) => {
+  const { login } = await setUp(t);
+  const refusals: readonly [AccessFlags, RegExp][] = [
+    [{ context: 'nix' }, /config: there is no context "nix"\. Choose one with --context: prod, test\./],
+    [{ cluster: 'nix' }, /no server for cluster "nix"/],
+    [{ user: 'nix' }, /no user "nix"/],
+    [{ user: 'admin' }, /as-groups is not supported/],
+    [{ server: 'https://a b' }, /is not a URL\. Write https:/],
+    [{ namespace: 'a\u001b[2J' }, /the namespace contains a control character/],
+    [{ kubeconfig: await save(t, '') }, /no context is selected/],
+    [{ kubeconfig: '/nix' }, /No kubeconfig found at \/nix\./],
+  ];
+  for (const [flags, expected] of refusals) await assert.rejects(login(flags), expected);
+});
 
-  it('are overridden by flags', () => {
-    const { server, namespace, insecure, tokenFile } = login({ context: 'test', namespace: 'x' });
-    assert.deepEqual([server, namespace, insecure, tokenFile], ['https://test:6443', 'x', true, '/run/token']);
-    assert.equal(login({ context: 'test' }).namespace, 'default');
-    assert.equal(login({ user: 'robot', as: 'alice' }).impersonate, 'alice');
-    assert.equal(login({ user: 'robot' }).token, undefined);
+for (const [name, content] of Object.entries(KUBECONFIGS)) {
+  test(`reads a kubeconfig as kubectl does: ${name}`, async (t) => {
+    const { cluster, namespace } = await loadLogin({ kubeconfig: await save(t, content) }, {});
+    assert.deepEqual({ server: cluster.server, namespace, insecure: cluster.skipTLSVerify }, KUBECONFIG_VALUES);
   });
+}
 
-  it('are rejected with an actionable error', () => {
-    const refusals: readonly [AccessFlags, RegExp][] = [
-      [{ context: 'nix' }, /a, b: there is no context "nix"\. Choose one with --context: prod, test\./],
-      [{ cluster: 'nix' }, /no server for cluster "nix"/],
-      [{ user: 'nix' }, /no user "nix"/],
-      [{ server: 'https://a b' }, /is not a URL\. Write https:/],
-      [{ namespace: 'a\u001b[2J' }, /the namespace contains a control character/],
-    ];
-    for (const [flags, expected] of refusals) assert.throws(() => login(flags), expected);
-    assert.throws(() => login({}, [file('empty', {})]), /no context is selected/);
-  });
-
-  it('may omit the scheme of the server, and give no credentials to one without TLS', () => {
-    assert.equal(login({ server: 'prod:6443' }).server, 'https://prod:6443');
-    const { server, token, certificate, impersonate } = login({ server: 'http://prod', as: 'alice' });
-    assert.deepEqual([server, token, certificate, impersonate], ['http://prod', undefined, undefined, 'alice']);
-  });
-
-  it('may specify a credential plugin', () => {
-    const exec = {
-      apiVersion: 'client.authentication.k8s.io/v1',
-      command: './login',
-      env: [{ name: 'A', value: 'b' }],
-    };
-    const cloud = file('c', { users: [{ name: 'cloud', user: { exec } }] });
-    const plugin = login({ user: 'cloud' }, [first, cloud]).exec;
-    assert.equal(plugin?.command, '/home/me/c.d/./login');
-    assert.deepEqual(plugin.env, { A: 'b' });
-  });
-
-  it('may contain an auth-provider token, which kubectl renews', () => {
-    const token = (exp: number): string => `x.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.y`;
-    const withToken = (exp: number): ConfigFile =>
-      file('o', {
-        users: [{ name: 'oidc', user: { 'auth-provider': { name: 'oidc', config: { 'id-token': token(exp) } } } }],
-      });
-    const inSeconds = NOW / 1_000;
-    assert.equal(login({ user: 'oidc' }, [first, withToken(inSeconds + 60)]).token, token(inSeconds + 60));
-    assert.throws(
-      () => login({ user: 'oidc' }, [first, withToken(inSeconds - 60)]),
-      /Run "kubectl get namespaces" once/,
-    );
-  });
+test('names the line of a mistake without quoting its content', async (t) => {
+  const cases = {
+    'a: 1\ntoken: "geheim\\q"': '2: invalid YAML. Double the backslash, or use single quotes.',
+    'contexts:\n- name: a\n  context:\n    namespace: no': '4: namespace must be a string. Put it in quotes.',
+    geheim: '1: a kubeconfig must be a map of clusters, users and contexts.',
+  };
+  for (const [content, message] of Object.entries(cases)) {
+    const kubeconfig = await save(t, content);
+    await assert.rejects(loadLogin({ kubeconfig }, {}), { message: `${kubeconfig}:${message}` });
+  }
 });

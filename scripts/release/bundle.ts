@@ -54,10 +54,10 @@ const banner = [
 ].join('\n');
 
 /**
- * client-node's `KubeConfig` imports the generated clients and models of every Kubernetes API, which the controller
- * never uses. The package does not declare that they have no side effects, so esbuild would keep them all.
+ * client-node's `KubeConfig` imports the generated clients and models of every Kubernetes API, which we
+ * never use. The package does not declare that they have no side effects, so esbuild would keep them all.
  */
-const withoutUnusedClients: Plugin = {
+export const withoutUnusedClients: Plugin = {
   name: 'without-unused-clients',
   setup: ({ onResolve }) =>
     onResolve({ filter: /^\.\/(models\/all|types\/ObjectParamAPI)\.js$/ }, ({ resolveDir, path }) => ({

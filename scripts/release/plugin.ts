@@ -4,13 +4,16 @@ import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { Command } from 'commander';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
-import { root } from './bundle.ts';
+import { root, withoutUnusedClients } from './bundle.ts';
 
 /** The executable that kubectl runs for `kubectl etcd`. */
 export const pluginName = 'kubectl-etcd';
 
 /** Code that only some commands load, mainly the operator's rules, which are as large as the rest of the plugin. */
 export const rulesName = 'kubectl-etcd-rules.cjs';
+
+/** client-node's `KubeConfig`, which only the commands that contact a cluster load. */
+const kubeconfigName = 'kubectl-etcd-kubeconfig.cjs';
 
 /** The page of `kubectl etcd ui`. Only that command reads it. */
 export const pageName = 'kubectl-etcd-page.cjs';
@@ -61,8 +64,8 @@ export const pluginEngines = { node: '>=24.5' };
 const apart: Plugin = {
   name: 'apart',
   setup: ({ onResolve }) => {
-    // lazy.ts also exports the SOCKS client, which is imported from a lower layer.
-    onResolve({ filter: /\/lazy\.ts$|^socks$/ }, () => ({ path: `./${rulesName}`, external: true }));
+    onResolve({ filter: /\/lazy\.ts$/ }, () => ({ path: `./${rulesName}`, external: true }));
+    onResolve({ filter: /client-node\/dist\/config\.js$/ }, () => ({ path: `./${kubeconfigName}`, external: true }));
     onResolve({ filter: /\/assets\.ts$/ }, () => ({ path: `./${pageName}`, external: true }));
   },
 };
@@ -87,6 +90,9 @@ export async function bundlePlugin(directory: string): Promise<string> {
   try {
     await build({ ...bundled, entryPoints: ['kubectl/lazy.ts'], outfile: scratch });
     await rename(scratch, join(directory, rulesName));
+    const entryPoints = ['@kubernetes/client-node/dist/config.js'];
+    await build({ ...bundled, entryPoints, outfile: scratch, plugins: [withoutUnusedClients] });
+    await rename(scratch, join(directory, kubeconfigName));
     const [script, style] = await Promise.all(
       ['kubectl/commands/ui/browser/main.ts', 'kubectl/commands/ui/browser/page.css'].map(forBrowser),
     );

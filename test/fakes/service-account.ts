@@ -14,7 +14,7 @@ export const accessInPod = async (
   t: TestContext,
   { host, port, token, ca }: Pod,
   clock?: Clock,
-): Promise<{ access: KubeAccess; directory: string }> => {
+): Promise<{ access: KubeAccess; directory: string; root: string }> => {
   const root = await mkdtemp(join(tmpdir(), 'pod-'));
   t.after(() => rm(root, { recursive: true }));
   const directory = join(root, 'var/run/secrets/kubernetes.io/serviceaccount');
@@ -24,5 +24,5 @@ export const accessInPod = async (
   const variables = { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: String(port) };
   const access = await withEnv(variables, () => podAccess(root, clock));
   t.after(() => access.close());
-  return { access, directory };
+  return { access, directory, root };
 };

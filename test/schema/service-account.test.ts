@@ -24,7 +24,7 @@ test("a service account's token is accepted, and its successor as soon as the se
   const rejected = await issue({ audiences: ['another-server'] });
 
   const clock = fakeClock();
-  const { access, directory } = await accessInPod(t, { host, port, ca, token: await issue() }, clock);
+  const { access, directory, root } = await accessInPod(t, { host, port, ca, token: await issue() }, clock);
   const env = { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port };
   const rotate = (token: string): Promise<void> => writeFile(join(directory, 'token'), token);
   const namespace = { resource: resources.namespaces, name: 'default' };
@@ -34,7 +34,7 @@ test("a service account's token is accepted, and its successor as soon as the se
   await rotate(rejected);
   await clock.advance(61_000);
   await assert.rejects(controller.get(namespace), { reason: 'Unauthorized' });
-  const inPod = await withEnv({ HOME: directory }, () => connect({}, env, false, directory));
+  const inPod = await withEnv({ ...env, HOME: directory }, () => connect({}, env, false, root));
   t.after(() => inPod.access.close());
   assert.equal(inPod.namespace, 'etcd-system');
   const plugin = createKube(inPod);
