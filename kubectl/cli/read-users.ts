@@ -1,20 +1,13 @@
 /** Reads EtcdUsers, which may be in other namespaces than their cluster. */
 import type { EtcdUser } from '../../api/generated/etcduser.gen.ts';
 import { userClusterRef } from '../../api/users.ts';
-import { isKubeError, resources } from '../../runtime/ports/kube.ts';
+import { resources } from '../../runtime/ports/kube.ts';
 import { ifKnown, missingIn, type ObservedCluster, type ObservedUsers } from '../cluster/observed.ts';
 import { CommandError } from './command-error.ts';
 import { type Reader, tryRead } from './read.ts';
 
-const listUsers = async ({ kube, signal, deadlineMs }: Reader, namespace: string | undefined): Promise<EtcdUser[]> => {
-  try {
-    return (await kube.list(resources.etcdusers, { namespace, signal, deadlineMs })).items;
-  } catch (error) {
-    // Earlier releases of the operator have no EtcdUsers.
-    if (isKubeError(error, 'NotServed')) return [];
-    throw error;
-  }
-};
+const listUsers = async ({ kube, signal, deadlineMs }: Reader, namespace: string | undefined): Promise<EtcdUser[]> =>
+  (await kube.list(resources.etcdusers, { namespace, signal, deadlineMs })).items;
 
 /** Lists a cluster's users in all namespaces, or failing that in the cluster's own. */
 export const readUsers = async (

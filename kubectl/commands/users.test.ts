@@ -126,19 +126,6 @@ describe('kubectl etcd status', () => {
       { what: 'EtcdUsers', why: 'you lack permission to list etcdusers in namespace team-a' },
     ]);
   });
-
-  it('shows nothing about users if the operator predates them', async () => {
-    const api = forbidding(
-      withUsers([], () => 'NotServed'),
-      'get etcdclusters',
-    );
-    const { users, notShown } = await statusJson(api);
-    assert.equal(users, undefined);
-    assert.deepEqual(
-      notShown.map(({ what }) => what),
-      ["the EtcdCluster's spec"],
-    );
-  });
 });
 
 describe('an EtcdUser', () => {

@@ -58,12 +58,6 @@ const checksWithResult = (
   );
 
 describe('kubectl etcd check', () => {
-  it('only warns about an operator that predates EtcdUsers', () => {
-    const older = { ...operator, missingKinds: known(['EtcdUser']) };
-    assert.deepEqual(checksWithResult('Warning', prerequisites, older), ['definitions']);
-    assert.deepEqual(checksWithResult('Bad', prerequisites, older), []);
-  });
-
   it('passes for a correct installation', () => {
     const report = runChecks(prerequisites, operator);
     assert.equal(report.result, 'Good', JSON.stringify(report, undefined, 1));

@@ -43,14 +43,10 @@ const check = <T>(name: string, read: Read<T>, evaluate: (value: T) => CheckOutc
 
 const INSTALL = 'reinstall the operator: docs/getting-started/installation.md';
 
-const checkKinds = (missing: readonly string[]): CheckOutcome => {
-  if (missing.length === 0) return good(`the API server serves all kinds of ${API_VERSION}`);
-  const says = `the API server does not serve ${missing.join(', ')}`;
-  // An earlier release of the operator is complete without this kind.
-  return missing.every((kind) => kind === 'EtcdUser')
-    ? warning(says, 'to use EtcdUsers, upgrade the operator and its CRDs: docs/getting-started/installation.md')
-    : bad(says, INSTALL);
-};
+const checkKinds = (missing: readonly string[]): CheckOutcome =>
+  missing.length === 0
+    ? good(`the API server serves all kinds of ${API_VERSION}`)
+    : bad(`the API server does not serve ${missing.join(', ')}`, INSTALL);
 
 const checkVersion = (what: string, found: string, needed: string): CheckOutcome => {
   const older = isOlder(found, needed);
