@@ -81,21 +81,6 @@ const unreadyUsersText = (page: Page, { unreadyUsers = [] }: ClusterExplanation,
   return labelled(page, 'Users', more === 0 ? lines : [...lines, `… and ${more} more not ready; -o json lists all`]);
 };
 
-/** The controller's last decision, omitting what the condition already reports. */
-const decisionText = (page: Page, { at, decision, waitsFor }: ClusterExplanation): string[] => {
-  if (decision === undefined) return [];
-  const { rule = '?', seen: observed = '?', next = '?' } = decision;
-  const origin = [rule, ago(Date.parse(at), decision.at)].filter((part) => part !== undefined).join(', ');
-  // "Settled" means that there is no next step.
-  const isRedundant = next === 'Settled' || (waitsFor !== undefined && next.endsWith(waitsFor.message));
-  return labelled(
-    page,
-    'Rule',
-    [`${origin}, observed: ${observed}`, ...(isRedundant ? [] : [`decided: ${next}`])],
-    'dim',
-  );
-};
-
 const eventsText = (page: Page, { events }: ClusterExplanation, now: number): string[] =>
   events.length === 0
     ? []
@@ -121,7 +106,6 @@ export const explanationText = (page: Page, explanation: ClusterExplanation): st
     recoveryOptionsText(page, explanation),
     pages.length === 0 ? [] : labelled(page, 'Docs', pages),
     eventsText(page, explanation, now),
-    decisionText(page, explanation),
     notShownText(page, notShown),
   );
 };

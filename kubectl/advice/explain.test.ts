@@ -73,7 +73,8 @@ describe('explain', () => {
     await harness.advance(90_000);
     const found = await explain(harness);
     assert.equal(found.state, 'Degraded');
-    assert.match(explanationText(page, found), /^Rule +waitForMembers, \d+ s ago, observed/m);
+    assert.equal(found.decision?.rule, 'waitForMembers');
+    assert.doesNotMatch(explanationText(page, found), /waitForMembers/);
     assert.deepEqual(
       found.troubles.map(({ member, reason, node }) => [member, reason, node]),
       [['demo-1', 'NodeLost', 'node-1']],

@@ -123,7 +123,7 @@ Exits with 1 if a log could not be read.`,
       ctx.print(await serializeReport(ctx.output, report));
     }
     if (missing.length > 0) {
-      const why = 'You may lack permission to get pods/log, or the container has not started.';
+      const why = 'kubectl logs has failed or timed out; run it for that Pod to see why.';
       ctx.printError(`Not shown: the logs of ${missing.join(', ')}. ${why}`);
     }
     while (follow === true && !ctx.signal.aborted) {
