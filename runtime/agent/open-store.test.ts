@@ -83,10 +83,12 @@ const requestsWithPasted = async (
   entriesFor: (endpoint: string) => Readonly<Record<string, string>>,
 ): Promise<IncomingMessage[]> => {
   t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+  // Azure's SDK signs a random request ID.
+  t.mock.method(crypto, 'randomUUID', () => 'request');
   const requests: IncomingMessage[] = [];
   const server = createServer((request, response) => {
     requests.push(request);
-    response.writeHead(204).end();
+    response.writeHead(kind === 'azure' ? 202 : 204).end();
   });
   const endpoint = `http://127.0.0.1:${await listen(t, server)}`;
   const directory = await mkdtemp(join(tmpdir(), 'credentials-'));

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
-import type { AzureSecret } from '../adapters/azure/credentials.ts';
+import type { AzureSecret } from '../adapters/azure/container.ts';
 import { createFileStore } from '../adapters/files/file-store.ts';
 import { badCredentials, NO_CREDENTIALS } from '../adapters/http-store/errors.ts';
 import { decodePasted, unquote, unquotePassword } from '../adapters/pasted-credential.ts';

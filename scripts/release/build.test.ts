@@ -4,6 +4,7 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { bundle, bundleEntry, directoryDigest, programs } from './bundle.ts';
 
@@ -38,23 +39,35 @@ describe('a bundle', async () => {
     assert.deepEqual([has('loadFromCluster'), has('CoreV1Api')], [true, false]);
   });
 
-  test('of the controller loads the tracing SDK lazily, to save memory and startup time', async () => {
+  /** Returns the files of the runtime's bundle that contain the text, and those of them that `entry` loads at its start. */
+  const filesWith = async (text: string, entry: string): Promise<{ all: string[]; eager: string[] }> => {
     const directory = join(out, programs.runtime.name, bundleEntry, '..');
     const read = (file: string): Promise<string> => readFile(join(directory, file), 'utf8');
-    const loaded = new Set(['main.mjs']);
+    const loaded = new Set([entry]);
     // This loop also visits the files that it adds to the set.
     for (const file of loaded) {
       for (const [, name = ''] of (await read(file)).matchAll(/^(?:import|export)\b[^;]*?from "\.\/([^"]+)"/gm))
         loaded.add(name);
       for (const [, name = ''] of (await read(file)).matchAll(/^import "\.\/([^"]+)"/gm)) loaded.add(name);
     }
-    const holders = [];
-    for (const file of await readdir(directory))
-      if ((await read(file)).includes('BatchSpanProcessor')) holders.push(file);
-    assert.ok(holders.length > 0, 'the bundle contains the tracing SDK');
-    assert.deepEqual(
-      holders.filter((file) => loaded.has(file)),
-      [],
-    );
-  });
+    const all = [];
+    for (const file of await readdir(directory)) if ((await read(file)).includes(text)) all.push(file);
+    return { all, eager: all.filter((file) => loaded.has(file)) };
+  };
+
+  for (const [entry, library, text] of [
+    ['main.mjs', 'the tracing SDK', 'BatchSpanProcessor'],
+    ['agent.mjs', "Azure's SDK", 'node_modules/@azure/storage-blob/'],
+    ['agent.mjs', "Azure's identity library", 'node_modules/@azure/identity/'],
+    ['agent.mjs', "Google's library", 'node_modules/google-auth-library/'],
+  ] as const) {
+    test(`loads ${library} on demand, to save memory and startup time`, async () => {
+      const { all, eager } = await filesWith(text, entry);
+      assert.ok(all.length > 0, `the bundle contains ${library}`);
+      assert.deepEqual(eager, []);
+      const urls = all.map((file) => pathToFileURL(join(out, programs.runtime.name, 'lib', file)));
+      const script = urls.map((url) => `await import('${url}');`).join('');
+      await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], { cwd: out, env: {} });
+    });
+  }
 });

@@ -80,6 +80,8 @@ const optionsFor = (program: Program, outdir: string) =>
     chunkNames: '[name]-[hash]',
     banner: { js: banner },
     plugins: [withoutUnusedClients],
+    // Azure's SDK loads this only for a listing format that the agent never requests.
+    external: ['apache-arrow'],
     legalComments: 'eof',
     logLevel: 'warning',
   }) satisfies BuildOptions;

@@ -1,22 +1,22 @@
 /** Obtains tokens for Google Cloud Storage, from a service account key, the metadata server or Google's STS. */
-import { createPrivateKey, type KeyObject, sign } from 'node:crypto';
+import {
+  type AuthClient,
+  Compute,
+  gaxios,
+  IdentityPoolClient,
+  type IdentityPoolClientOptions,
+  JWTAccess,
+  type JWTInput,
+} from 'google-auth-library';
 import { GCS_KEY, GCS_METADATA_ENV, GCS_NODE_IDENTITY_ENV, providerResource } from '../../core/store/gcs.ts';
 import { type StoreCall, StoreError } from '../../ports/snapshot-store.ts';
-import { type ClientOptions, parseObject, type Request } from '../http-store/client.ts';
+import { type ClientOptions, parseObject, type Request, type Tokens } from '../http-store/client.ts';
 import { badCredentials, NO_CREDENTIALS } from '../http-store/errors.ts';
-import {
-  askTokenService,
-  cacheTokens,
-  exchangeToken,
-  readToken,
-  type Token,
-  type Tokens,
-} from '../http-store/tokens.ts';
+import { askTokenService, cacheTokens, sendForLibrary, type Token, tokenFromLibrary } from '../http-store/tokens.ts';
 
 const PUBLIC_UNIVERSE = 'googleapis.com';
 /** Cloud Storage accepts a self-signed token with this scope, but not with its own narrower ones. */
 const SCOPE = 'https://www.googleapis.com/auth/cloud-platform';
-const LIFETIME_SECONDS = 3_600;
 const UNIVERSE_PATH = 'computeMetadata/v1/universe/universe-domain';
 const ONCE_AND_BRIEFLY: ClientOptions = { maxAttempts: 1, silenceMs: 2_000 };
 
@@ -30,36 +30,54 @@ const checkUniverse = ({ protocol, hostname, origin }: URL, universe: string): v
   throw badCredentials(`they are for https://*.${universe}, and are not sent to ${origin}`);
 };
 
-const readPrivateKey = (pem: unknown): KeyObject | undefined => {
-  try {
-    return createPrivateKey(String(pem));
-  } catch {
-    return undefined;
-  }
+// The library reaches the metadata server through this instance, and has no option for another.
+gaxios.instance.defaults = {
+  // Retries and proxies are left to the shared client.
+  retryConfig: { retry: 0 },
+  noProxy: [/./],
+  fetchImplementation: async (url, { method = 'GET', headers, body } = {}) => {
+    const reply = await sendForLibrary({
+      method: method as Request['method'],
+      url: new URL(String(url)),
+      headers: { 'content-type': 'application/x-www-form-urlencoded', ...Object.fromEntries(new Headers(headers)) },
+      body: body ? Buffer.from(String(body)) : undefined,
+    });
+    return new Response(reply.text, { headers: reply.headers as Record<string, string> });
+  },
 };
 
-type KeyFile = Record<'client_email' | 'private_key' | 'private_key_id' | 'universe_domain', string>;
+/** `IdentityPoolClient` does not pass its `transporter` option on to the token exchange. */
+class FederatedClient extends IdentityPoolClient {
+  constructor(options: IdentityPoolClientOptions) {
+    super(options);
+    Object.assign(this.stsCredential, { transporter: gaxios.instance });
+  }
+}
+
+const obtain = async (client: AuthClient): Promise<Token> => {
+  const { token } = await client.getAccessToken();
+  return { value: token ?? '', expiresAt: client.credentials.expiry_date ?? 0 };
+};
 
 /** Needs no token service, so the key's `token_uri`, which no policy limits, is never contacted. */
-const signToken = (endpoint: URL, keyFile: string): Token => {
-  const file = parseObject<KeyFile>(keyFile) ?? {};
-  const key = readPrivateKey(file.private_key);
-  const account = file.client_email;
-  if (key === undefined || account === undefined)
+const signToken = (endpoint: URL, keyFile: string): string => {
+  const key = parseObject<JWTInput>(keyFile) ?? {};
+  const signer = new JWTAccess();
+  let authorization: string;
+  try {
+    signer.fromJSON(key);
+    authorization = signer.getRequestHeaders(undefined, undefined, SCOPE).get('authorization') ?? '';
+  } catch {
     throw badCredentials(
       `${GCS_KEY} is not a service account key in JSON; for workload identity federation, replace credentialsSecretRef with serviceAccountName and workloadIdentityProvider`,
     );
-  checkUniverse(endpoint, file.universe_domain ?? PUBLIC_UNIVERSE);
-  const iat = Math.floor(Date.now() / 1_000);
-  const text = [
-    { alg: 'RS256', typ: 'JWT', kid: file.private_key_id },
-    { iss: account, sub: account, scope: SCOPE, iat, exp: iat + LIFETIME_SECONDS },
-  ]
-    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
-    .join('.');
-  const signature = sign('sha256', Buffer.from(text), key).toString('base64url');
-  return { value: `${text}.${signature}`, lifetimeMs: LIFETIME_SECONDS * 1_000 };
+  }
+  checkUniverse(endpoint, key.universe_domain ?? PUBLIC_UNIVERSE);
+  return authorization.replace('Bearer ', '');
 };
+
+/** Google fixes the lifetime of a self-signed token. */
+const SIGNED_LIFETIME_MS = 3_600_000;
 
 const askMetadataServer = async (
   endpoint: URL,
@@ -86,7 +104,8 @@ const askMetadataServer = async (
     return undefined;
   });
   checkUniverse(endpoint, (universe?.status === 200 && universe.text.trim()) || PUBLIC_UNIVERSE);
-  return readToken(await ask('computeMetadata/v1/instance/service-accounts/default/token'), action);
+  const service = { action, origin: `http://${host}`, options: { ...options, env: {} }, call };
+  return tokenFromLibrary(service, () => obtain(new Compute()));
 };
 
 /** @param readKey is called for every request. Without it, the Pod's identity is used. */
@@ -97,7 +116,10 @@ export const gcsTokens = (
 ): Tokens => {
   if (readKey === undefined) return cacheTokens((call) => askMetadataServer(endpoint, options, call));
   let current = '';
-  const { get, forget } = cacheTokens(async () => signToken(endpoint, current));
+  const { get, forget } = cacheTokens(async () => ({
+    value: signToken(endpoint, current),
+    expiresAt: Date.now() + SIGNED_LIFETIME_MS,
+  }));
   return {
     forget,
     get: async (call) => {
@@ -124,14 +146,15 @@ export type Federation = {
 export const federatedTokens = (endpoint: URL, federation: Federation, options: ClientOptions): Tokens =>
   cacheTokens(async (call) => {
     checkUniverse(endpoint, PUBLIC_UNIVERSE);
-    const form = {
-      grant_type: 'urn:ietf:params:oauth:grant-type:token-exchange',
-      audience: providerResource(federation.provider),
-      scope: SCOPE,
-      requested_token_type: 'urn:ietf:params:oauth:token-type:access_token',
+    const { provider, readToken, tokenService = GOOGLE_STS } = federation;
+    const subjectToken = await readToken();
+    const client = new FederatedClient({
+      audience: providerResource(provider),
+      scopes: [SCOPE],
+      token_url: tokenService,
       subject_token_type: 'urn:ietf:params:oauth:token-type:jwt',
-      subject_token: await federation.readToken(),
-    };
+      subject_token_supplier: { getSubjectToken: async () => subjectToken },
+    });
     const action = "get a token for the ServiceAccount's identity from Google's STS";
-    return exchangeToken({ action, url: new URL(federation.tokenService ?? GOOGLE_STS), form }, options, call);
+    return tokenFromLibrary({ action, origin: tokenService, options, call }, () => obtain(client));
   });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync, hash, randomBytes, verify } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { describe, type TestContext, test } from 'node:test';
+import { withEnv } from '../../../test/with-env.ts';
 import { GCS_METADATA_ENV, GCS_NODE_IDENTITY_ENV } from '../../core/store/gcs.ts';
 import { type Answer, type Seen, scripted } from '../http-store/server.fixture.ts';
 import { federatedTokens, gcsTokens } from './credentials.ts';
@@ -141,6 +142,16 @@ describe('a resumable upload', () => {
 // Nothing is sent to these endpoints, because the tests only obtain tokens.
 describe('a token', () => {
   const GOOGLE = new URL('https://storage.googleapis.com');
+  const issued = (server = 'GKE Metadata Server'): Answer => [
+    200,
+    { access_token: 'issued', expires_in: 900 },
+    { server, 'metadata-flavor': 'Google' },
+  ];
+  /** The variables are set for the process too, so that the library by itself would also ask only the mock. */
+  const fromMetadata = (endpoint: URL, env: Record<string, string>): Promise<string> =>
+    withEnv({ ...env, GCE_METADATA_IP: '' }, () =>
+      gcsTokens(endpoint, undefined, { env, maxAttempts: 2 }).get(undefined),
+    );
 
   test('is signed with the key that is mounted at that time', async () => {
     let client_email = 'first@example.org';
@@ -172,17 +183,24 @@ describe('a token', () => {
 
   test("comes from GKE's metadata server, and from the node's only if that is allowed", async (t) => {
     const get = async (server: string, nodeIdentity: boolean, endpoint = GOOGLE) => {
-      const { host } = await scripted(t, ({ url }) =>
-        url.pathname.includes('universe') ? [404] : [200, { access_token: 'issued', expires_in: 900 }, { server }],
-      );
+      const { host } = await scripted(t, ({ url }) => (url.pathname.includes('universe') ? [404] : issued(server)));
       const env = { [GCS_METADATA_ENV]: host, [GCS_NODE_IDENTITY_ENV]: String(nodeIdentity) };
-      return gcsTokens(endpoint, undefined, { env }).get(undefined);
+      return fromMetadata(endpoint, env);
     };
     assert.equal(await get('GKE Metadata Server', false), 'issued');
     assert.equal(await get('Metadata Server for VM', true), 'issued');
     await assert.rejects(get('Metadata Server for VM', false), /no GKE Workload Identity/);
     await assert.rejects(get('GKE Metadata Server', false, new URL('https://example.org')), /are not sent to/);
     await assert.rejects(gcsTokens(GOOGLE, undefined, {}).get(undefined), /no credentials for the store/);
+  });
+
+  test('is requested from the metadata server without the proxy, and an outage is no denial', async (t) => {
+    const proxy = await scripted(t, () => [403]);
+    const answers: Answer[] = [[503], [503], issued()];
+    const { host } = await scripted(t, ({ url }) => (url.pathname.includes('universe') ? [404] : answers.shift()));
+    const env = { [GCS_METADATA_ENV]: host, [GCS_NODE_IDENTITY_ENV]: 'true', HTTP_PROXY: proxy.host };
+    await assert.rejects(fromMetadata(GOOGLE, env), { reason: 'Unavailable' });
+    assert.deepEqual([await fromMetadata(GOOGLE, env), proxy.seen], ['issued', []]);
   });
 
   describe('outside GKE', () => {
@@ -231,6 +249,7 @@ describe('a token', () => {
       for (const [answer, expected] of [
         [[400, { error_description: 'Unknown issuer' }], { reason: 'AccessDenied', message: /STS.*Unknown issuer/ }],
         [[503], { reason: 'Unavailable' }],
+        [[200, '<html>Welcome</html>'], { reason: 'AccessDenied' }],
         [[307, '', { location: elsewhere.origin }], { reason: 'AccessDenied' }],
       ] as const)
         await assert.rejects((await exchanging(t, () => answer)).tokens.get(undefined), expected);
@@ -248,11 +267,9 @@ describe('a token', () => {
 
   /** Gets a token from a metadata server that has this answer for the universe. */
   const inUniverse = async (t: TestContext, endpoint: URL, universe: Answer | undefined) => {
-    const { host, seen } = await scripted(t, ({ url }) =>
-      url.pathname.includes('universe') ? universe : [200, { access_token: 'issued', expires_in: 900 }],
-    );
+    const { host, seen } = await scripted(t, ({ url }) => (url.pathname.includes('universe') ? universe : issued()));
     const env = { [GCS_METADATA_ENV]: host, [GCS_NODE_IDENTITY_ENV]: 'true' };
-    const token = await gcsTokens(endpoint, undefined, { env, maxAttempts: 2 }).get(undefined);
+    const token = await fromMetadata(endpoint, env);
     return { token, requests: seen.length };
   };
 

@@ -32,18 +32,7 @@ const connect = (to: GcsDestination, options: ClientOptions): Client => {
   if (url === null) throw new StoreError('Refused', `open bucket ${bucket}`, 'the endpoint is not a valid URL');
   const tokens =
     federation === undefined ? gcsTokens(url, readKey, options) : federatedTokens(url, federation, options);
-  return createClient(
-    endpoint,
-    {
-      authorize: async (request, call) => ({
-        ...request,
-        headers: { ...request.headers, authorization: `Bearer ${await tokens.get(call)}` },
-      }),
-      forget: tokens.forget,
-      explain,
-    },
-    options,
-  );
+  return createClient(endpoint, { tokens, explain }, options);
 };
 
 export const createGcsStore = (to: GcsDestination, options: ClientOptions = {}): SnapshotStore => {

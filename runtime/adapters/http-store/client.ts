@@ -16,19 +16,28 @@ export type Request = {
   readonly url: URL;
   /** In lower case. */
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: Uint8Array;
+  readonly body?: Uint8Array | undefined;
   /** A status other than 2xx that is not an error. */
   readonly accepts?: number;
 };
 
-export type Reply = { readonly status: number; readonly headers: IncomingHttpHeaders; readonly text: string };
+export type Reply = {
+  readonly status: number;
+  readonly statusText: string;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+};
 export type Rejection = { readonly reason: StoreErrorReason; readonly detail: string };
 
+export type Tokens = {
+  get(call: StoreCall | undefined): Promise<string>;
+  /** Discards a token that the store has rejected. */
+  forget(): void;
+};
+
 export type Service = {
-  /** Adds the credentials. It is called for every attempt. */
-  readonly authorize?: (request: Request, call: StoreCall | undefined) => Promise<Request>;
-  /** Discards a token that the service has rejected. */
-  readonly forget?: () => void;
+  /** Supplies a bearer token for every attempt. */
+  readonly tokens?: Tokens | undefined;
   /** Reads an error response. Returns undefined if it is not the service's, but a proxy's or gateway's. */
   readonly explain: (reply: Reply, request: Request) => Rejection | undefined;
 };
@@ -77,7 +86,8 @@ const readReply = async (response: IncomingMessage, action: string): Promise<Rep
     if (bytes > MAX_REPLY_BYTES) throw new StoreError('Refused', action, 'the response is too large');
     pieces.push(piece);
   }
-  return { status: response.statusCode ?? 0, headers: response.headers, text: Buffer.concat(pieces).toString() };
+  const { statusCode: status = 0, statusMessage: statusText = '', headers } = response;
+  return { status, statusText, headers, text: Buffer.concat(pieces).toString() };
 };
 
 /** Undefined unless the text is a JSON object. The caller must check its fields. */
@@ -90,7 +100,7 @@ export const parseObject = <T extends object>(text: string): Partial<T> | undefi
   }
 };
 
-export const createClient = (endpoint: string, service: Service, options: ClientOptions): Client => {
+export const createClient = (endpoint: string, { tokens, explain }: Service, options: ClientOptions): Client => {
   const { env = {}, silenceMs = IDLE_TIMEOUT_MS, maxAttempts = ATTEMPTS } = options;
   const route = { hasCustomCA: env.NODE_EXTRA_CA_CERTS !== undefined, proxyEnv: readProxyEnv(env, endpoint) };
   const { httpAgent, httpsAgent } = createAgents(route, silenceMs);
@@ -115,20 +125,20 @@ export const createClient = (endpoint: string, service: Service, options: Client
     const { action, accepts } = request;
     for (let retries = 0; ; retries += 1) {
       // The token service has retries of its own.
-      const authorized = (await service.authorize?.(request, call)) ?? request;
+      const bearer = tokens && { authorization: `Bearer ${await tokens.get(call)}` };
       let requestedMs = 0;
       try {
-        const response = await transmit(authorized, call);
+        const response = await transmit({ ...request, headers: { ...request.headers, ...bearer } }, call);
         const status = response.statusCode ?? 0;
         if (status < 300 || status === accepts) return await read(response);
         const reply = await readReply(response, action);
         // A server may answer before it has the whole body, whose buffer is about to be reused.
         if (request.body !== undefined) response.socket?.destroy();
-        if (status === 401) service.forget?.();
+        if (status === 401) tokens?.forget();
         // The token may have been revoked, or have expired by the server's clock.
-        if (status === 401 && service.forget !== undefined && retries === 0) continue;
+        if (status === 401 && tokens !== undefined && retries === 0) continue;
         requestedMs = Number(reply.headers['retry-after']) * 1_000 || 0;
-        const rejection = service.explain(reply, request);
+        const rejection = explain(reply, request);
         if (rejection === undefined) throw fromIntermediary(status, 'a proxy or gateway', action);
         throw new StoreError(rejection.reason, action, rejection.detail);
       } catch (thrown) {

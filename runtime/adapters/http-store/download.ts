@@ -63,6 +63,12 @@ export async function* download(
   }
 }
 
+/** Discards a response that does not continue the earlier ones, and returns the error for it. */
+export const cannotResume = (body: Readable, action: string): StoreError => {
+  body.destroy();
+  return new StoreError('Refused', action, 'the transfer cannot resume, because the object may have changed');
+};
+
 /** Downloads with a plain GET, whose responses identify the object's version in the header `versionHeader`. */
 export const downloadWith = (
   client: Client,
@@ -74,10 +80,7 @@ export const downloadWith = (
   const start: Download['start'] = async (from, expected) => {
     const body = await client.open({ ...request, headers: from === 0n ? {} : { range: `bytes=${from}-` } }, call);
     const version = body.headers[versionHeader]?.toString();
-    if (from > 0n && (version !== expected || body.statusCode !== 206)) {
-      body.destroy();
-      throw new StoreError('Refused', action, 'the transfer cannot resume, because the object may have changed');
-    }
+    if (from > 0n && (version !== expected || body.statusCode !== 206)) throw cannotResume(body, action);
     const length = body.headers['content-length'];
     return { body, version, size: length === undefined ? undefined : BigInt(length) };
   };

@@ -8,7 +8,7 @@ test('a token is renewed before it expires, and outlasts an outage of its issuer
   let [issued, isDown] = [0, false];
   const tokens = cacheTokens(async () => {
     if (isDown) throw new StoreError('Unavailable', 'get a token', 'HTTP 503');
-    return { value: `token-${++issued}`, lifetimeMs: 3_600_000 };
+    return { value: `token-${++issued}`, expiresAt: Date.now() + 3_600_000 };
   });
   const after = (minutes: number): Promise<string> => {
     t.mock.timers.tick(minutes * 60_000);

@@ -1,28 +1,30 @@
 /** Obtains OAuth access tokens and renews them before they expire. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { type StoreCall, StoreError } from '../../ports/snapshot-store.ts';
-import { type ClientOptions, createClient, parseObject, type Reply, type Request, type Service } from './client.ts';
+import {
+  type ClientOptions,
+  createClient,
+  parseObject,
+  type Reply,
+  type Request,
+  type Service,
+  type Tokens,
+} from './client.ts';
 import { classifyStatus, describeStatus, isTemporary } from './errors.ts';
 
-export type Token = { readonly value: string; readonly lifetimeMs: number };
-
-export type Tokens = {
-  get(call: StoreCall | undefined): Promise<string>;
-  /** Discards a token that the store has rejected. */
-  forget(): void;
-};
+export type Token = { readonly value: string; readonly expiresAt: number };
 
 const MAX_RENEWAL_MARGIN_MS = 300_000;
 
 export const cacheTokens = (issue: (call: StoreCall | undefined) => Promise<Token>): Tokens => {
-  let held: { readonly value: string; readonly renewAt: number; readonly expiresAt: number } | undefined;
+  let held: (Token & { readonly renewAt: number }) | undefined;
   return {
     get: async (call) => {
       const now = Date.now();
       if (held !== undefined && now < held.renewAt) return held.value;
       try {
-        const { value, lifetimeMs } = await issue(call);
-        const expiresAt = now + lifetimeMs;
-        held = { value, expiresAt, renewAt: expiresAt - Math.min(lifetimeMs / 2, MAX_RENEWAL_MARGIN_MS) };
+        const { value, expiresAt } = await issue(call);
+        held = { value, expiresAt, renewAt: expiresAt - Math.min((expiresAt - now) / 2, MAX_RENEWAL_MARGIN_MS) };
       } catch (error) {
         if (held === undefined || Date.now() >= held.expiresAt || !isTemporary(error)) throw error;
         // Without this, every request would first wait for the failing service.
@@ -59,22 +61,41 @@ export const askTokenService = async (
   }
 };
 
-export const readToken = ({ text }: Reply, action: string): Token => {
-  const { access_token: value, expires_in: seconds } =
-    parseObject<{ access_token: unknown; expires_in: unknown }>(text) ?? {};
-  // Azure's metadata service sends the number as a string.
-  const lifetimeMs = Number(seconds) * 1_000;
-  if (typeof value === 'string' && /^[!-~]+$/.test(value) && lifetimeMs > 0) return { value, lifetimeMs };
-  throw new StoreError('AccessDenied', action, 'the response has no access token');
+export type TokenService = {
+  readonly action: string;
+  /** The only server that is contacted, whichever host the library would choose. */
+  readonly origin: string;
+  readonly options: ClientOptions;
+  readonly call: StoreCall | undefined;
 };
 
-/** Requests a token with an OAuth form, which presents another credential. */
-export const exchangeToken = async (
-  { action, url, form }: Pick<Request, 'action' | 'url'> & { readonly form: Readonly<Record<string, string>> },
-  options: ClientOptions,
-  call: StoreCall | undefined,
-): Promise<Token> => {
-  const headers = { 'content-type': 'application/x-www-form-urlencoded' };
-  const body = Buffer.from(String(new URLSearchParams(form)));
-  return readToken(await askTokenService({ action, method: 'POST', url, headers, body }, options, call), action);
+/**
+ * Both clouds' libraries have a single HTTP client per process for the metadata server, so a request cannot be told
+ * about its store and its abort signal through an argument.
+ */
+const current = new AsyncLocalStorage<TokenService & { failure?: unknown }>();
+
+/** The HTTP client for a library that runs inside {@link tokenFromLibrary}. */
+export const sendForLibrary = async (request: Omit<Request, 'action'>): Promise<Reply> => {
+  const service = current.getStore();
+  if (service === undefined) throw new Error('a library sent a request outside of tokenFromLibrary');
+  const { pathname, search } = request.url;
+  const url = Object.assign(new URL(service.origin), { pathname, search });
+  try {
+    return await askTokenService({ ...request, action: service.action, url }, service.options, service.call);
+  } catch (error) {
+    // The library replaces this error with one that no longer says whether a retry can help.
+    service.failure = error;
+    throw error;
+  }
+};
+
+/** Lets a cloud's library obtain a token, with the timeouts, retries, proxy rules and error reasons of every store. */
+export const tokenFromLibrary = async (service: TokenService, obtain: () => Promise<Token>): Promise<Token> => {
+  const scope: TokenService & { failure?: unknown } = { ...service };
+  const token = await current.run(scope, obtain).catch((error: Error) => {
+    throw scope.failure ?? new StoreError('AccessDenied', service.action, error.message);
+  });
+  if (/^[!-~]+$/.test(token.value) && token.expiresAt > Date.now()) return token;
+  throw new StoreError('AccessDenied', service.action, 'the response has no access token, or it has expired');
 };

@@ -19,7 +19,8 @@ export const partBytes = (expected: bigint | undefined): number => {
 
 /** OpenSSL has no MD5 in FIPS mode. */
 export const hasMd5 = (): boolean => getFips() !== 1;
-export const md5 = (bytes: Uint8Array): string | undefined => (hasMd5() ? hash('md5', bytes, 'base64') : undefined);
+export const md5 = (bytes: Uint8Array | string): string | undefined =>
+  hasMd5() ? hash('md5', bytes, 'base64') : undefined;
 
 /**
  * Calls `send` for each part, in order, and returns the results. No call is still running when this settles.
