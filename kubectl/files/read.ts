@@ -1,7 +1,9 @@
 /** Reads the text of a user's files. docs/reference/input-files.md lists the accepted forms and the limits. */
+
 import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 import { plainText } from '../../api/util/plain-text.ts';
 
 export type TextFile = { readonly name: string; readonly text: string };
@@ -46,10 +48,7 @@ const rethrowFor =
 
 /** Decodes UTF-8, or UTF-16 with a byte order mark as written by `>` in Windows PowerShell. */
 export const decodeText = (name: string, bytes: Uint8Array): TextFile => {
-  const mark = Buffer.from(bytes.subarray(0, 2)).toString('hex');
-  // Node.js decodes big-endian text only if it was built with full ICU.
-  const ordered = mark === 'feff' && bytes.length % 2 === 0 ? Buffer.from(bytes).swap16() : bytes;
-  const text = new TextDecoder(mark === 'fffe' || mark === 'feff' ? 'utf-16le' : 'utf-8').decode(ordered);
+  const text = legacyHookDecode(bytes);
   if (!text.includes('\0')) return { name, text };
   throw new FileError(name, undefined, 'is neither UTF-8 nor UTF-16 with a byte order mark. Save it as UTF-8.');
 };
