@@ -26,6 +26,7 @@ import {
   isTakeoverRolledBack,
   oldMemberStatuses,
 } from '../takeover/state/old-members.ts';
+import { haveSpecMetadata } from '../updates/metadata.ts';
 import { smallestUnexpandedSize } from '../updates/volume-expansion.ts';
 import { volumesToReplace } from '../updates/volume-replacement.ts';
 import { failedChange } from './failed-settings.ts';
@@ -301,6 +302,7 @@ export const evaluateProgress = (input: StatusInput): Progress => {
     serving === replicas &&
     s.quorum?.status.operation === undefined &&
     countOutdated(s) === 0 &&
+    haveSpecMetadata(s) &&
     !isHalted(s.rollout) &&
     soaksUntil(s.rollout) === undefined &&
     !holds.some(({ isUnapplied }) => isUnapplied) &&

@@ -23,6 +23,11 @@ type Patch = ObjectName & MetadataPatch;
 const specMetadata = ({ observed }: ClusterState, { member }: Slot): Metadata =>
   (observed.members.find(({ name }) => name === member.name) ?? member).spec.template.metadata;
 
+export const haveSpecMetadata = (s: ClusterState): boolean =>
+  s.occupied.every(
+    (slot) => slot.pod?.metadata === undefined || slot.pod.metadata === metadataRecord(specMetadata(s, slot)),
+  );
+
 const isUpToDate = (slot: Slot): boolean => slot.pod?.deleting === false && !isOutdated(slot);
 
 /** One follower gets new metadata first. If no member serves, all get it, because it may be meant to repair them. */
