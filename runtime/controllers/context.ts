@@ -54,6 +54,7 @@ export type Caches = {
   readonly foreignVolumes: Pick<Cache<PersistentVolumeClaim>, 'byIndex'>;
   /** Volumes retained after their cluster was deleted, indexed by that cluster's name. */
   readonly retainedVolumes: Pick<Cache<PersistentVolumeClaim>, 'byIndex'>;
+  /** Indexed by namespace. */
   readonly budgets: Cache<PodDisruptionBudget>;
   readonly nodes: Pick<WatchCache<Node>, 'get' | 'list' | 'onChange'>;
   /** Indexed by `spec.clusterRef`. */

@@ -1,19 +1,9 @@
 /** Manages a cluster's PodDisruptionBudget. The planner decides how many voters it protects. */
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
 import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
-import {
-  ANNOTATIONS,
-  API_VERSION,
-  adoptedVoterSelector,
-  clusterLabels,
-  GROUP,
-  LABELS,
-  ROLE_DIVERTED,
-  ROLE_UNVERIFIED,
-  ROLE_VOTER,
-  voterSelector,
-} from '../../api/names.ts';
+import { ANNOTATIONS, API_VERSION, clusterLabels, GROUP } from '../../api/names.ts';
 import type { StepOf } from '../core/cluster/steps.ts';
+import { budgetSpec } from '../core/members/disruption-budget.ts';
 import { controlledBy } from '../core/pods/member-pod.ts';
 import { metadataRecord } from '../core/rollout/state/template-metadata.ts';
 import { resources } from '../ports/kube.ts';
@@ -58,8 +48,18 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
       await deleteObject(stepCtx, resources.poddisruptionbudgets, { name, uid: observed.budget.uid });
     return DONE;
   }
-  const selector = quorum?.status.takingOver?.statefulSet === undefined ? voterSelector : adoptedVoterSelector;
-  const { [LABELS.role]: _role, ...matchLabels } = selector(name);
+  const spec = budgetSpec(name, quorum?.status, step.minAvailable);
+  // An apply would keep the fields that others have added, and fail on a maxUnavailable.
+  if (observed.budget?.outdated === true) {
+    await ctx.kube.jsonPatch(
+      { resource: resources.poddisruptionbudgets, namespace: observed.namespace, name },
+      [
+        { op: 'test', path: '/metadata/uid', value: observed.budget.uid },
+        { op: 'add', path: '/spec', value: spec },
+      ],
+      { fieldManager: FIELD_MANAGER, signal },
+    );
+  }
   const extra = quorum?.spec.additionalMetadata;
   const applied = extra === undefined ? {} : { [ANNOTATIONS.metadata]: metadataRecord(extra) };
   const isUserKey = ([key]: [string, string]): boolean => !key.startsWith(`${GROUP}/`);
@@ -85,20 +85,7 @@ export const setBudget = async (stepCtx: StepContext, step: StepOf<'SetBudget'>)
             ? {}
             : { ownerReferences: [controlledBy(name, quorum.controllerUID)] }),
         },
-        spec: {
-          // Must be an integer. With a percentage or maxUnavailable, Kubernetes reads the expected number of Pods from
-          // their controller's /scale subresource, which would have to count only voters.
-          minAvailable: step.minAvailable,
-          // A voter that restarts during a quorum loss cannot be verified until quorum returns, which may depend on it.
-          selector: {
-            matchLabels,
-            matchExpressions: [
-              { key: LABELS.role, operator: 'In', values: [ROLE_VOTER, ROLE_UNVERIFIED, ROLE_DIVERTED] },
-            ],
-          },
-          // Without quorum no member is ready, so AlwaysAllow would let a drain evict all of them.
-          unhealthyPodEvictionPolicy: 'IfHealthyBudget',
-        },
+        spec,
       },
       { fieldManager: FIELD_MANAGER, force: true, signal },
     ),

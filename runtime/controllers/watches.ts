@@ -122,7 +122,7 @@ export const startWatches = (options: {
     ),
     // No label selector, because a user may have created an unrelated budget with the cluster's name and without our
     // labels.
-    budgets: watch(resources.poddisruptionbudgets, ownKey),
+    budgets: watch(resources.poddisruptionbudgets, ({ metadata }) => metadata.namespace),
     nodes: watch<Node>(resources.nodes, () => undefined, undefined, trimNode),
     restores: watch(restoreKind, clusterKeyFromRef),
     defrags: watch(defragKind, clusterKeyFromRef),

@@ -492,7 +492,7 @@ export const createHarness = ({
       foreignPods: watch(resources.pods, indexByLabel, SELECTORS.foreign),
       foreignVolumes: watch(resources.persistentvolumeclaims, indexByLabel, SELECTORS.foreign),
       retainedVolumes: watch(resources.persistentvolumeclaims, indexBy(LABELS.retained), SELECTORS.retained),
-      budgets: watch(resources.poddisruptionbudgets, indexByLabel),
+      budgets: watch(resources.poddisruptionbudgets, ({ metadata }) => metadata.namespace),
       nodes: watch(resources.nodes, () => undefined),
       restores: watch<EtcdRestore>(restoreKind, indexByClusterRef),
       defrags: watch<EtcdDefrag>(defragKind, indexByClusterRef),

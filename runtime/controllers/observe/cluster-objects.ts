@@ -11,9 +11,10 @@ import {
   MEMBER_FINALIZER,
   MEMBER_REQUESTS,
   parseOrdinal,
-  ROLE_DIVERTED,
 } from '../../../api/names.ts';
 import { belongsToCluster } from '../../../api/ownership.ts';
+import { matchesSelector } from '../../../api/selectors.ts';
+import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type {
   Observed,
@@ -24,6 +25,7 @@ import type {
   ObservedRestore,
   ObservedVolume,
 } from '../../core/cluster/observed.ts';
+import { budgetSpec } from '../../core/members/disruption-budget.ts';
 import { RECREATED_SOURCE, resolveSource } from '../../core/restore/restores.ts';
 import { isSeedPod } from '../../core/restore/seeding.ts';
 import { lastSnapshotName } from '../../core/snapshots/last-snapshot.ts';
@@ -142,6 +144,19 @@ export const observedMembers = (
     })
     .toSorted((a, b) => a.ordinal - b.ordinal);
 
+const findOverlappingBudget = ({ caches }: ControllerContext, cluster: ClusterName): string | undefined => {
+  const pods = caches.pods.byIndex(clusterKey(cluster));
+  return caches.budgets
+    .byIndex(cluster.namespace)
+    .filter(
+      ({ spec: { selector } = {} }) =>
+        selector !== undefined && pods.some(({ metadata }) => matchesSelector(metadata.labels ?? {}, selector)),
+    )
+    .map(({ metadata }) => metadata.name)
+    .toSorted()
+    .find((name) => name !== cluster.name);
+};
+
 export const observedBudget = (
   ctx: ControllerContext,
   cluster: ClusterName,
@@ -151,14 +166,15 @@ export const observedBudget = (
   const { metadata, spec } = pdb;
   if (metadata.labels?.[LABELS.cluster] !== cluster.name || !belongsToCluster(metadata, cluster.name))
     return { budget: undefined, budgetTaken: true };
+  const minAvailable = typeof spec?.minAvailable === 'number' ? spec.minAvailable : undefined;
+  const status = ctx.caches.quorums.get(cluster.namespace, cluster.name)?.status;
   const budget: ObservedBudget = {
+    ...omitUndefined({ overlappedBy: findOverlappingBudget(ctx, cluster) }),
     uid: metadata.uid,
     deleting: isDeleting(ctx, pdb),
     controllerUID: controllerUID(pdb),
-    minAvailable: typeof spec?.minAvailable === 'number' ? spec.minAvailable : undefined,
-    outdated:
-      spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' ||
-      spec?.selector?.matchExpressions?.[0]?.values?.includes(ROLE_DIVERTED) !== true,
+    minAvailable,
+    outdated: minAvailable === undefined || !equalJson(spec, budgetSpec(cluster.name, status, minAvailable)),
     metadata: metadata.annotations?.[ANNOTATIONS.metadata],
   };
   return { budget };

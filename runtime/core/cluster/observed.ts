@@ -363,8 +363,10 @@ export type ObservedBudget = {
   readonly deleting: boolean;
   readonly controllerUID: string | undefined;
   readonly minAvailable: number | undefined;
-  /** Whether it is from an earlier release, and leaves some voters unprotected. */
+  /** Whether its spec differs from the controller's in more than the number, after an edit or an upgrade. */
   readonly outdated?: boolean;
+  /** The name of another PodDisruptionBudget that selects a member. */
+  readonly overlappedBy?: string;
   /** The labels and annotations last copied from the EtcdCluster to the PodDisruptionBudget. */
   readonly metadata: string | undefined;
 };

@@ -11,6 +11,7 @@ import { type MemberConfig, nextConfig, uncheckedConfig } from '../pods/member-c
 import { allPods, checkMemberSpecs, isPodless, isRefused, isTerminal, placement } from '../pods/member-predicates.ts';
 import { isPaused } from '../takeover/state/old-members.ts';
 import { copiedFrom } from './copied-volumes.ts';
+import { releaseBudget } from './disruption-budget.ts';
 import { markStoppedVolumes } from './stopped-volumes.ts';
 
 /**
@@ -56,6 +57,7 @@ export const pause: Rule<Bootstrapped> = {
     const pods = podsToPause(s);
     return pods.length === 0
       ? (markStoppedVolumes(s) ??
+          (allPods(s).length === 0 ? releaseBudget(s) : undefined) ??
           wait('Paused', 'replicas is 0: identity and volumes are kept, raise replicas to resume'))
       : { do: 'DeletePods', reason: 'Paused', why: 'replicas is 0', pods };
   },

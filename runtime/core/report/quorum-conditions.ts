@@ -171,6 +171,14 @@ const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefine
       message: `PodDisruptionBudget ${s.observed.cluster} was not created for this cluster, so a drain may evict a majority of the members at once: delete it and recreate it under another name`,
     };
   }
+  const second = s.observed.budget?.overlappedBy;
+  // During a takeover, the old members still need their own budget.
+  if (second !== undefined && (s.quorum?.status.takingOver?.oldMembers.length ?? 0) === 0) {
+    return {
+      reason: 'BudgetTaken',
+      message: `PodDisruptionBudget ${second} selects the members too, and Kubernetes cannot evict a Pod that has two budgets: delete it or change its selector`,
+    };
+  }
   const wrongVersion = wrongVersionWarning(s);
   return wrongVersion === undefined ? undefined : { reason: 'VersionUnsupported', message: wrongVersion };
 };
