@@ -122,6 +122,7 @@ const TRAITS = {
   PolicyMissing: [],
 
   ObjectRefused: [],
+  RemovalPending: [],
   StorageKept: [],
   TlsRemovalRefused: [],
   NamesRefused: [],

@@ -102,6 +102,8 @@ export const REASONS = {
 
   ObjectRefused:
     'The API server refuses an object that the cluster needs, for example because it is invalid or exceeds a quota. The rest of the spec is applied. Correct what the message names; the operator keeps trying.',
+  RemovalPending:
+    'An object of the cluster has yet to be deleted. If this persists, check the controllers whose finalizers it has.',
   StorageKept:
     'The spec requests a storage change that a running cluster cannot make, so it keeps its current storage. Follow the instructions in the message.',
   TlsRemovalRefused:
@@ -308,7 +310,7 @@ export const REASONS = {
   SeedingFailed:
     'The operator could not seed a volume from the survivor, snapshot or archive, and will retry. The source is unmodified. See the message for the cause.',
   BudgetTaken:
-    "An unrelated PodDisruptionBudget has this cluster's name, so the cluster has none. Delete it and recreate it under another name. The operator then creates one that preserves quorum during drains.",
+    "An unrelated PodDisruptionBudget has this cluster's name, so the cluster has none, or it selects the members too, so Kubernetes refuses to evict them. Delete it, or recreate it with another name and selector. The operator's own budget preserves quorum during drains.",
   EtcdMemberMissing:
     'Pods or volumes of this cluster exist without their EtcdMembers. Crossplane recreates them; if this persists, check that Crossplane is running.',
   ForeignMembers:

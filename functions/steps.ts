@@ -5,6 +5,7 @@ import { respond } from './composing/response.ts';
 import { INPUT_API_VERSION, stepInput } from './composing/step-input.ts';
 import { composeMembers } from './members/compose.ts';
 import { composeNetwork } from './network/compose.ts';
+import { findForgotten, withForgotten } from './objects/forgotten.ts';
 import { composePolicy } from './policy/compose.ts';
 import { composeOverrides } from './policy/overrides.ts';
 import { composeStatus } from './status/compose.ts';
@@ -37,7 +38,8 @@ export const stepOf = (request: RunFunctionRequest): StepName | undefined => {
 
 export const compose: Compose = (request) => {
   const step = stepOf(request);
-  if (step !== undefined) return steps[step](request);
+  if (step === 'Policy') return findForgotten(request, steps[step]);
+  if (step !== undefined) return steps[step](withForgotten(request));
   const { apiVersion, kind } = stepInput(request);
   return respond(request, {
     results: [

@@ -3658,6 +3658,21 @@ spec:
                           field: {type: string, description: 'The field, such as spec.resources. Unset for a patch of a generated object.'}
                           policy: {type: string, description: The EtcdPolicy that gives the value. Unset if the EtcdCluster has it.}
                           patchTarget: {type: string, description: Target of the policy's patch. Unset for a default.}
+                addedFields:
+                  type: array
+                  description: >-
+                    Fields that somebody else has added to the cluster's objects. They are in force, and stay until you
+                    remove them from the object.
+                  items:
+                    type: object
+                    required: [object, fields]
+                    properties:
+                      object: {type: string, description: 'The object, as Kind/name.'}
+                      fields:
+                        type: array
+                        maxItems: 16
+                        description: Paths of the fields, and of lists that have additional items.
+                        items: {type: string}
                 refusedObjects:
                   type: array
                   description: Objects that the API server has refused, and that stay as they are until the next attempt.

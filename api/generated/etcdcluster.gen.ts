@@ -2715,6 +2715,16 @@ export interface EtcdClusterStalledBy {
    */
   sources?: EtcdClusterStalledBySource[];
 }
+export interface EtcdClusterAddedField {
+  /**
+   * The object, as Kind/name.
+   */
+  object: string;
+  /**
+   * Paths of the fields, and of lists that have additional items.
+   */
+  fields: string[];
+}
 export interface EtcdClusterRefusedObject {
   /**
    * Name of the object in the Composition.
@@ -2841,6 +2851,10 @@ export interface EtcdClusterStatus {
    * Set while the cluster is Stalled because of an object that is refused or cannot work, or because of a value that an EtcdPolicy may have given it.
    */
   stalledBy?: EtcdClusterStalledBy;
+  /**
+   * Fields that somebody else has added to the cluster's objects. They are in force, and stay until you remove them from the object.
+   */
+  addedFields?: EtcdClusterAddedField[];
   /**
    * Objects that the API server has refused, and that stay as they are until the next attempt.
    */

@@ -27,8 +27,9 @@ export const composeBackup: Compose = handleRenderErrors((request) => {
   if (cluster.spec.backup === undefined) {
     // Crossplane keeps a condition that no step returns any more, so its last value has to be overwritten.
     const hadBackups = findCondition(request.observed?.composite?.resource, BACKUP_HEALTHY) !== undefined;
+    const left = observedSchedule(request, SCHEDULE_KEY) ?? observedSchedule(request, SECOND_SCHEDULE_KEY);
     return respond(request, {
-      ...(hadBackups ? { conditions: [NOT_CONFIGURED] } : {}),
+      ...(hadBackups ? { conditions: [left === undefined ? NOT_CONFIGURED : removalPending(left)] } : {}),
       ttlSeconds: ttlSeconds(request, cluster),
     });
   }
@@ -141,6 +142,13 @@ const NOT_CONFIGURED: Condition = {
   reason: 'BackupNotConfigured' satisfies Reason,
   message: 'spec.backup was removed.',
 };
+
+const removalPending = (schedule: object): Condition => ({
+  type: BACKUP_HEALTHY,
+  status: 'Unknown',
+  reason: 'RemovalPending' satisfies Reason,
+  message: `spec.backup was removed, but EtcdSnapshotSchedule ${asRecord(asRecord(schedule).metadata).name} still exists.`,
+});
 
 const pending = (message: string): Condition => ({
   type: BACKUP_HEALTHY,

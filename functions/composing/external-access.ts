@@ -2,7 +2,7 @@
 import type { Service } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumAuth } from '../../api/generated/etcdquorum.gen.ts';
 import { isAddress, urlHost } from '../../api/hosts.ts';
-import { LABELS, ROLE_VOTER } from '../../api/names.ts';
+import { LABELS, ROLE_NONE, ROLE_VOTER } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
 import type { Cluster } from './cluster.ts';
 import { observedQuorum } from './cluster-state.ts';
@@ -18,6 +18,10 @@ export const observedExternalService = (request: RunFunctionRequest): Service | 
 
 /** Whether the Service routes to members. */
 export const isOpen = (service: Service | undefined): boolean => service?.spec?.selector?.[LABELS.role] === ROLE_VOTER;
+
+/** Whether the Service exists and is not closed. An edited selector may match members too. */
+export const mayRoute = (service: Service | undefined): boolean =>
+  service !== undefined && service.spec?.selector?.[LABELS.role] !== ROLE_NONE;
 
 const wantsMutualTls = (cluster: Cluster): boolean => resolveTls(cluster)?.client?.mutual === true;
 
@@ -41,7 +45,7 @@ export const isProtected = (request: RunFunctionRequest, cluster: Cluster): bool
 export const authUntilClosed = (request: RunFunctionRequest, cluster: Cluster): EtcdQuorumAuth | undefined => {
   const auth = observedQuorum(request)?.spec?.auth;
   const awaitsService =
-    !wantsAuth(cluster) && isOpen(observedExternalService(request)) && isProtected(request, cluster) === false;
+    !wantsAuth(cluster) && mayRoute(observedExternalService(request)) && isProtected(request, cluster) === false;
   const awaitsPolicy = cluster.spec.auth?.enabled === false && awaitsDefaultPolicy(request, cluster);
   return auth?.enabled === true && (awaitsService || awaitsPolicy) ? auth : undefined;
 };

@@ -78,17 +78,17 @@ export const hasValuesOf = (observed: unknown, desired: unknown): boolean => {
   return Object.entries(desired).every(([key, value]) => hasValuesOf(asRecord(observed)[key], value));
 };
 
-/** The object as it is. Its `resourceVersion` keeps a stale copy from undoing a later write. */
-const unchanged = (desired: Resource, observed: object): Resource => {
+/** The object as it is. Its `resourceVersion` and `uid` keep a stale copy from undoing a later write or deletion. */
+export const unchanged = (desired: Resource, observed: object): Resource => {
   const { metadata, status: _, ...content } = asRecord(observed);
-  const { name, namespace, labels, annotations, resourceVersion } = asRecord(metadata);
+  const { name, namespace, labels, annotations, resourceVersion, uid } = asRecord(metadata);
   // The external Service must still be able to close.
   const { selector } = asRecord(asRecord(desired.resource).spec);
   return {
     ...desired,
     resource: {
       ...content,
-      metadata: omitUndefined({ name, namespace, labels, annotations, resourceVersion }),
+      metadata: omitUndefined({ name, namespace, labels, annotations, resourceVersion, uid }),
       ...(content.kind === 'Service' && { spec: { ...asRecord(content.spec), selector } }),
     },
   };

@@ -10,6 +10,9 @@ import type { Contribution } from '../composing/response.ts';
 
 export const DEFRAG_KEY = 'defragmentation';
 
+/** The suffix avoids overwriting a user's own EtcdDefragPolicy, which is often named after the cluster. */
+export const defragPolicyName = (cluster: string): string => `${cluster}-of-claim`;
+
 const HOURLY = '0 * * * *';
 const INVALID: Reason = 'ScheduleInvalid';
 
@@ -21,9 +24,8 @@ const renderDefragPolicy = (
 ): EtcdDefragPolicy => ({
   apiVersion: API_VERSION,
   kind: 'EtcdDefragPolicy',
-  // The suffix avoids overwriting a user's own EtcdDefragPolicy, which is often named after the cluster.
   metadata: {
-    name: `${cluster.name}-of-claim`,
+    name: defragPolicyName(cluster.name),
     namespace: cluster.namespace,
     ...buildMetadata(cluster, clusterLabels(cluster.name)),
   },

@@ -155,7 +155,16 @@ describe('the external Service', () => {
     );
     const second = render(serverOnly, { ...situation, quorum: running, service: first.service });
     assert.deepEqual([second.service, second.quorum?.auth], [undefined, undefined]);
-    assert.equal(second.state, 'Unknown ExternalServiceNotConfigured');
+    assert.equal(second.state, 'Unknown RemovalPending');
+    assert.equal(render(serverOnly, { ...situation, quorum: running }).state, 'Unknown ExternalServiceNotConfigured');
+  });
+
+  test('closes before it is deleted even if its selector was edited', () => {
+    const was = external({}, login);
+    const service = applied(was);
+    const edited = { ...service, spec: { ...service.spec, selector: { 'app.kubernetes.io/name': 'etcd' } } };
+    const { role, quorum } = render(serverOnly, { was, quorum: enforcing({ auth: true }), service: edited });
+    assert.deepEqual([role, quorum?.auth?.enabled], ['none', true]);
   });
 
   test("is refused if a policy's patch removes the protection", () => {

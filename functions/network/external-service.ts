@@ -29,6 +29,7 @@ import {
   isOpen,
   isProtected,
   loadBalancerAddresses,
+  mayRoute,
   observedExternalService,
   UNPROTECTED,
 } from '../composing/external-access.ts';
@@ -85,9 +86,11 @@ const remove = (request: RunFunctionRequest, cluster: Cluster, refusal: Conditio
   const observed = observedExternalService(request);
   // Crossplane keeps a condition that no step returns any more, so its last value has to be overwritten.
   const wasReported = findCondition(request.observed?.composite?.resource, 'ExternalServiceReady') !== undefined;
-  const reported = refusal ?? (wasReported ? NOT_CONFIGURED : undefined);
+  const stillExists = `spec.externalService was removed, but Service ${externalServiceName(cluster.name)} still exists.`;
+  const pending = observed && condition('Unknown', 'RemovalPending', stillExists);
+  const reported = refusal ?? pending ?? (wasReported ? NOT_CONFIGURED : undefined);
   return {
-    ...asResources(observed && isOpen(observed) ? unchangedService(observed, closedSelector(cluster)) : undefined),
+    ...asResources(observed && mayRoute(observed) ? unchangedService(observed, closedSelector(cluster)) : undefined),
     ...omitUndefined({ conditions: reported && [reported] }),
   };
 };

@@ -11,6 +11,8 @@ import { isNonEmptyString, observedQuorum } from '../composing/cluster-state.ts'
 import { isConditionTrue } from '../composing/conditions.ts';
 import type { RunFunctionRequest } from '../composing/protocol.ts';
 
+export const oldNamesSliceName = (cluster: string): string => `${cluster}-old-names`;
+
 /**
  * The Pods that no longer exist. The remaining old members still need their names to reach each other.
  *
@@ -53,7 +55,7 @@ export const oldNames = (
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
     metadata: {
-      name: `${cluster.name}-old-names`,
+      name: oldNamesSliceName(cluster.name),
       namespace: cluster.namespace,
       ...buildMetadata(cluster, {
         ...clusterLabels(cluster.name),

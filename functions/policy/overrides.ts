@@ -1,6 +1,6 @@
 /**
  * The `Overrides` step applies policy patches to the objects that earlier steps have composed. As the last step, it also
- * withholds those that the API server has refused.
+ * withholds those that the API server has refused, and deals with those that others have touched.
  */
 import type { Container, Service } from 'kubernetes-types/core/v1.js';
 import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
@@ -19,6 +19,8 @@ import { existingSlots, hasMembers } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
 import { CLIENT_KEY } from '../network/compose.ts';
 import { unchangedService } from '../network/external-service.ts';
+import { withAddedFields } from '../objects/added-fields.ts';
+import { handBackForgotten } from '../objects/forgotten.ts';
 import { respondBlocked, respondRefused } from '../status/compose.ts';
 import type { PolicyContribution } from './effective.ts';
 import { patchHelperPods } from './helper-patches.ts';
@@ -28,7 +30,8 @@ import { clientTargets, serviceDefect } from './service-patches.ts';
 
 export const composeOverrides: Compose = handleRenderErrors((request) => {
   checkRenderVersion(request);
-  return withoutRefusedObjects(request, respondPatched(request));
+  const patched = withAddedFields(request, respondPatched(request));
+  return withoutRefusedObjects(request, handBackForgotten(request, patched));
 });
 
 const respondPatched: Compose = (request) => {

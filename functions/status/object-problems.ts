@@ -17,6 +17,7 @@ import type { RunFunctionRequest } from '../composing/protocol.ts';
 import { hasValuesOf, refusalMessages } from '../composing/refused-objects.ts';
 import { DEFRAG_KEY } from '../members/defragmentation.ts';
 import { CLIENT_KEY, OLD_NAMES_KEY } from '../network/compose.ts';
+import { idOf } from '../objects/composed.ts';
 import { fieldSources, patchSources, type Source } from './sources.ts';
 
 export type ObjectProblem = {
@@ -43,8 +44,6 @@ const observedObject = (request: RunFunctionRequest, key: string): object | unde
   request.observed?.resources?.[key]?.resource;
 
 const kindOf = (object: object): string => String(asRecord(object).kind);
-
-const idOf = (object: object): string => `${kindOf(object)}/${asRecord(asRecord(object).metadata).name}`;
 
 /** The field that configures each object. The remaining objects have none of their own. */
 const FIELDS: { readonly [key: string]: string | undefined } = {
@@ -155,8 +154,27 @@ const unusableExternalService: Check = (request, cluster) => {
   ];
 };
 
+/** The controller reports on the deletion of an EtcdMember, which lasts until the member is replaced. */
+const stuckDeletions: Check = (request, cluster) =>
+  Object.values(request.observed?.resources ?? {})
+    .flatMap(({ resource }): ObjectProblem[] => {
+      const { deletionTimestamp, finalizers } = asRecord(asRecord(resource).metadata);
+      if (resource === undefined || deletionTimestamp === undefined || kindOf(resource) === 'EtcdMember') return [];
+      const object = idOf(resource);
+      const message = `${object} is being deleted, but its finalizers keep it: ${[finalizers].flat().join(', ')}. Check the controllers that have added them`;
+      const dueAt = deadline(cluster, Date.parse(String(deletionTimestamp)));
+      return [{ object, reason: 'RemovalPending', message, sources: [], dueAt }];
+    })
+    .toSorted((a, b) => (a.object < b.object ? -1 : 1));
+
 /** The most important first. */
-const CHECKS: readonly Check[] = [refused, unissuedCertificates, unusableExternalService, invalidSchedules];
+const CHECKS: readonly Check[] = [
+  refused,
+  unissuedCertificates,
+  stuckDeletions,
+  unusableExternalService,
+  invalidSchedules,
+];
 
 export const findObjectProblems = (request: RunFunctionRequest, cluster: Cluster): ObjectProblem[] =>
   CHECKS.flatMap((check) => check(request, cluster));

@@ -308,6 +308,11 @@ const GROUPS = [
     page: EXTERNAL,
   },
   {
+    reasons: ['RemovalPending'],
+    suggest: (_, kubectl) => [inspect('see what keeps the object', kubectl('events --types=Warning'))],
+    page: 'docs/runbooks/change-stuck.md#an-object-is-refused-or-does-not-work',
+  },
+  {
     reasons: ['ObjectRefused'],
     suggest: (subject, kubectl) => [
       inspect("read the API server's error", kubectl('events --types=Warning')),
@@ -395,8 +400,8 @@ const GROUPS = [
   { reasons: ['NameTaken'], suggest: freeNames, page: 'docs/runbooks/change-stuck.md#a-name-is-taken' },
   {
     reasons: ['BudgetTaken'],
-    suggest: ({ cluster }, kubectl) => [
-      inspect('check who owns the PodDisruptionBudget', kubectl(`get poddisruptionbudget ${cluster} -o yaml`)),
+    suggest: (_, kubectl) => [
+      inspect('check who owns the PodDisruptionBudget', kubectl('get poddisruptionbudgets -o yaml')),
     ],
   },
 

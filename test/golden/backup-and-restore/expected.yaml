@@ -6,11 +6,31 @@ requirements:
       kind: ConfigMap
       matchName: demo-connection
       namespace: team-a
+    EtcdCertificateSet/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdCertificateSet
+      namespace: team-a
+      matchName: demo
+    EtcdDefragPolicy/demo-of-claim:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdDefragPolicy
+      namespace: team-a
+      matchName: demo-of-claim
+    EtcdQuorum/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdQuorum
+      namespace: team-a
+      matchName: demo
     EtcdSnapshotSchedule/demo:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
       kind: EtcdSnapshotSchedule
       matchName: demo
       namespace: team-a
+    EtcdSnapshotSchedule/demo-second:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: team-a
+      matchName: demo-second
     NetworkPolicy/demo-members:
       apiVersion: networking.k8s.io/v1
       kind: NetworkPolicy
@@ -26,6 +46,11 @@ requirements:
       kind: Service
       matchName: demo-client
       namespace: team-a
+    Service/demo-external:
+      apiVersion: v1
+      kind: Service
+      namespace: team-a
+      matchName: demo-external
     members:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
       kind: EtcdMember

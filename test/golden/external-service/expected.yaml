@@ -1,6 +1,31 @@
 ttlSeconds: 60
 requirements:
   resources:
+    EtcdCertificateSet/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdCertificateSet
+      namespace: team-a
+      matchName: demo
+    EtcdDefragPolicy/demo-of-claim:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdDefragPolicy
+      namespace: team-a
+      matchName: demo-of-claim
+    EtcdSnapshotSchedule/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: team-a
+      matchName: demo
+    EtcdSnapshotSchedule/demo-second:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: team-a
+      matchName: demo-second
+    NetworkPolicy/demo-members:
+      apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      namespace: team-a
+      matchName: demo-members
     members:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
       kind: EtcdMember

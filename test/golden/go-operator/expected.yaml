@@ -6,6 +6,31 @@ requirements:
       kind: ConfigMap
       matchName: test-connection
       namespace: default
+    EtcdCertificateSet/test:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdCertificateSet
+      namespace: default
+      matchName: test
+    EtcdDefragPolicy/test-of-claim:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdDefragPolicy
+      namespace: default
+      matchName: test-of-claim
+    EtcdQuorum/test:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdQuorum
+      namespace: default
+      matchName: test
+    EtcdSnapshotSchedule/test:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: default
+      matchName: test
+    EtcdSnapshotSchedule/test-second:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: default
+      matchName: test-second
     NetworkPolicy/test-members:
       apiVersion: networking.k8s.io/v1
       kind: NetworkPolicy
@@ -21,6 +46,11 @@ requirements:
       kind: Service
       matchName: test-client
       namespace: default
+    Service/test-external:
+      apiVersion: v1
+      kind: Service
+      namespace: default
+      matchName: test-external
     members:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
       kind: EtcdMember

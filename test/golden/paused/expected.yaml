@@ -6,6 +6,31 @@ requirements:
       kind: ConfigMap
       matchName: demo-connection
       namespace: team-a
+    EtcdCertificateSet/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdCertificateSet
+      namespace: team-a
+      matchName: demo
+    EtcdDefragPolicy/demo-of-claim:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdDefragPolicy
+      namespace: team-a
+      matchName: demo-of-claim
+    EtcdSnapshotSchedule/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: team-a
+      matchName: demo
+    EtcdSnapshotSchedule/demo-second:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: team-a
+      matchName: demo-second
+    Service/demo-external:
+      apiVersion: v1
+      kind: Service
+      namespace: team-a
+      matchName: demo-external
     members:
       apiVersion: etcd-operator.cozystack.io/v1alpha2
       kind: EtcdMember

@@ -1,6 +1,56 @@
 ttlSeconds: 60
 requirements:
   resources:
+    ConfigMap/demo-connection:
+      apiVersion: v1
+      kind: ConfigMap
+      namespace: team-a
+      matchName: demo-connection
+    EtcdCertificateSet/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdCertificateSet
+      namespace: team-a
+      matchName: demo
+    EtcdDefragPolicy/demo-of-claim:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdDefragPolicy
+      namespace: team-a
+      matchName: demo-of-claim
+    EtcdQuorum/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdQuorum
+      namespace: team-a
+      matchName: demo
+    EtcdSnapshotSchedule/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: team-a
+      matchName: demo
+    EtcdSnapshotSchedule/demo-second:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: team-a
+      matchName: demo-second
+    NetworkPolicy/demo-members:
+      apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      namespace: team-a
+      matchName: demo-members
+    Service/demo:
+      apiVersion: v1
+      kind: Service
+      namespace: team-a
+      matchName: demo
+    Service/demo-client:
+      apiVersion: v1
+      kind: Service
+      namespace: team-a
+      matchName: demo-client
+    Service/demo-external:
+      apiVersion: v1
+      kind: Service
+      namespace: team-a
+      matchName: demo-external
     namespace:
       apiVersion: v1
       kind: Namespace

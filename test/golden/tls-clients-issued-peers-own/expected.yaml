@@ -11,6 +11,31 @@ requirements:
       kind: EtcdCertificateSet
       matchName: demo
       namespace: team-a
+    EtcdDefragPolicy/demo-of-claim:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdDefragPolicy
+      namespace: team-a
+      matchName: demo-of-claim
+    EtcdQuorum/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdQuorum
+      namespace: team-a
+      matchName: demo
+    EtcdSnapshotSchedule/demo:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: team-a
+      matchName: demo
+    EtcdSnapshotSchedule/demo-second:
+      apiVersion: etcd-operator.cozystack.io/v1alpha2
+      kind: EtcdSnapshotSchedule
+      namespace: team-a
+      matchName: demo-second
+    NetworkPolicy/demo-members:
+      apiVersion: networking.k8s.io/v1
+      kind: NetworkPolicy
+      namespace: team-a
+      matchName: demo-members
     Service/demo:
       apiVersion: v1
       kind: Service
@@ -21,6 +46,11 @@ requirements:
       kind: Service
       matchName: demo-client
       namespace: team-a
+    Service/demo-external:
+      apiVersion: v1
+      kind: Service
+      namespace: team-a
+      matchName: demo-external
     cert-manager:
       apiVersion: apiextensions.k8s.io/v1
       kind: CustomResourceDefinition
