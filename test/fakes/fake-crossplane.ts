@@ -26,27 +26,34 @@ const KEY = 'crossplane.io/composition-resource-name';
 const COMPOSITE = 'crossplane.io/composite';
 
 /** Kinds that the functions read or compose but the controller never uses. */
-const otherResources: readonly Resource[] = [
-  { group: '', version: 'v1', plural: 'resourcequotas', kind: 'ResourceQuota', namespaced: true },
-  { group: GROUP, version: VERSION, plural: 'etcdcertificatesets', kind: 'EtcdCertificateSet', namespaced: true },
-  {
+export const otherResources = {
+  resourcequotas: { group: '', version: 'v1', plural: 'resourcequotas', kind: 'ResourceQuota', namespaced: true },
+  etcdcertificatesets: {
+    group: GROUP,
+    version: VERSION,
+    plural: 'etcdcertificatesets',
+    kind: 'EtcdCertificateSet',
+    namespaced: true,
+  },
+  issuers: { ...resources.certificates, plural: 'issuers', kind: 'Issuer' },
+  networkpolicies: {
     group: 'networking.k8s.io',
     version: 'v1',
     plural: 'networkpolicies',
     kind: 'NetworkPolicy',
     namespaced: true,
   },
-  {
+  customresourcedefinitions: {
     group: 'apiextensions.k8s.io',
     version: 'v1',
     plural: 'customresourcedefinitions',
     kind: 'CustomResourceDefinition',
     namespaced: false,
   },
-];
+} as const satisfies Record<string, Resource>;
 
 const resourceOf = ({ kind }: { kind?: unknown }): Resource => {
-  const found = [...Object.values(resources), ...otherResources].find((resource) => resource.kind === kind);
+  const found = Object.values({ ...resources, ...otherResources }).find((resource) => resource.kind === kind);
   if (found === undefined)
     throw new TypeError(`the functions rendered a ${String(kind)}, which the fake does not support`);
   return found;
@@ -96,9 +103,18 @@ export const createFakeCrossplane = (
     );
   };
 
+  /** Changes of these cause a reconcile too, but {@link FakeCrossplane.tokens} does not count them. */
+  const isComposedOrLookedUp = ({ kind, metadata }: Obj): boolean =>
+    metadata.namespace === etcdCluster.namespace &&
+    (metadata.labels?.[COMPOSITE] === etcdCluster.name ||
+      previous.some(({ resources: required = {} }) =>
+        Object.values(required).some((selector) => selector.kind === kind && selector.matchName === metadata.name),
+      ));
+
   store.onChange((change) => {
     // Crossplane also watches the resources that a step requires.
     if (change.object.kind === 'EtcdPolicy') dirty = true;
+    if (isComposedOrLookedUp(change.object)) dirty = true;
     if (!isWatched(change.object)) return;
     dirty = true;
     // Crossplane drops the cached requirements when the EtcdCluster is deleted.
@@ -190,7 +206,14 @@ export const createFakeCrossplane = (
       // Skip applies that would be no-ops, which saves time over thousands of scenario runs.
       const desiredJson = JSON.stringify(object);
       const fingerprint = (now: Obj | undefined): string =>
-        desiredJson + JSON.stringify([uid, now?.metadata.uid, now?.metadata.ownerReferences, now?.metadata.labels]);
+        desiredJson +
+        JSON.stringify([
+          uid,
+          now?.metadata.uid,
+          now?.metadata.generation ?? now?.metadata.resourceVersion,
+          now?.metadata.ownerReferences,
+          now?.metadata.labels,
+        ]);
       if (applied.get(name) === fingerprint(present)) continue;
       const body = copyJson(object as unknown as JsonObject);
       body.metadata = {

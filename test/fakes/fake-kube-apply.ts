@@ -28,11 +28,15 @@ const itemAt = (list: Json[], key: JsonObject): number => {
   return list.findIndex((item) => isObject(item) && keys.every((name) => keyField(item, name) === key[name]));
 };
 
+/** Kubernetes replaces the selector of a Service, a PodDisruptionBudget or a NetworkPolicy as a whole. */
+const isAtomic = (path: Path): boolean =>
+  path.length === 2 && path[0] === 'spec' && (path[1] === 'selector' || path[1] === 'podSelector');
+
 /**
  * The paths of all leaf fields. Items of keyed lists are included, so that an item without fields still has an owner.
  */
 const leaves = (value: Json, types: ListTypes, path: Path = []): Path[] => {
-  if (isObject(value)) {
+  if (isObject(value) && !isAtomic(path)) {
     const fields = Object.entries(value);
     if (fields.length === 0) return path.length === 0 ? [] : [path];
     return fields.flatMap(([name, child]) => leaves(child, types, [...path, name]));
@@ -102,7 +106,7 @@ const removeEmptied = (live: JsonObject, path: Path, allOwned: readonly Path[]):
 };
 
 const merge = (live: Json | undefined, sent: Json, types: ListTypes, path: Path): Json => {
-  if (isObject(sent)) {
+  if (isObject(sent) && !isAtomic(path)) {
     const into: JsonObject = isObject(live) ? live : {};
     for (const [name, child] of Object.entries(sent)) into[name] = merge(into[name], child, types, [...path, name]);
     return into;

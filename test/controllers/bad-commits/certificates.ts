@@ -1,6 +1,5 @@
 /** Crossplane's reconcile of the EtcdCertificateSet, and a cert-manager that knows which issuers exist. */
 import type { EtcdCertificateSetCertificateSpec } from '../../../api/generated/etcdcertificateset.gen.ts';
-import { GROUP, VERSION } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { INPUT_API_VERSION } from '../../../functions/composing/step-input.ts';
 import { runPipeline, select } from '../../../functions/run-pipeline.ts';
@@ -14,19 +13,13 @@ import { compose } from '../../../functions/steps.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import { ISSUERS } from '../../bad-commits/clusters.ts';
 import { createCa, tlsSecret } from '../../e2e/own-secrets.ts';
+import { otherResources } from '../../fakes/fake-crossplane.ts';
 import type { Obj } from '../../fakes/fake-kube-store.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
 import { longValidity } from '../security/tls-secrets.ts';
 import { CRDS } from './platform.ts';
 
-const SETS: Resource = {
-  group: GROUP,
-  version: VERSION,
-  plural: 'etcdcertificatesets',
-  kind: 'EtcdCertificateSet',
-  namespaced: true,
-};
-const ISSUER: Resource = { ...resources.certificates, plural: 'issuers', kind: 'Issuer' };
+const { etcdcertificatesets: SETS, issuers: ISSUER } = otherResources;
 
 type Condition = { readonly type: string; readonly status: string; readonly reason: string; readonly message?: string };
 type CertificateSpec = EtcdCertificateSetCertificateSpec & { readonly isCA?: boolean };

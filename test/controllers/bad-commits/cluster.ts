@@ -63,6 +63,17 @@ export const startCluster = (name: ClusterName, shape: Shape): Promise<Cluster> 
 
 /** `prepare` runs before the EtcdCluster is applied. */
 export const startClusterWith = async (original: Patch, prepare: (harness: Harness) => void): Promise<Cluster> => {
+  const cluster = createCluster(original);
+  prepare(cluster.harness);
+  cluster.harness.apply(original);
+  await cluster.until(cluster.isSettled, 'the new cluster is ready');
+  await cluster.harness.put('ballast', BALLAST);
+  await cluster.run(QUIET_STEP_MS);
+  return cluster;
+};
+
+/** The platform for a cluster with this spec, which the caller has yet to apply. */
+export const createCluster = (original: Patch): Cluster => {
   const harness = createHarness();
   const platform: PlatformChanges = {};
   const runPlatform = startPlatform(harness, platform);
@@ -166,11 +177,5 @@ export const startClusterWith = async (original: Patch, prepare: (harness: Harne
       (applied.backup === undefined || condition('BackupHealthy')?.status === 'True') &&
       isWhole(),
   };
-
-  prepare(harness);
-  harness.apply(original);
-  await cluster.until(cluster.isSettled, 'the new cluster is ready');
-  await harness.put('ballast', BALLAST);
-  await step();
   return cluster;
 };
