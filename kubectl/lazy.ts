@@ -6,7 +6,6 @@ export { computeScheduleTimes } from '../runtime/adapters/calendar.ts';
 export { DatabaseDamaged, verifyDatabaseStream } from '../runtime/agent/files/verified-database.ts';
 export { checkAdmission, checkPlacement } from '../runtime/controllers/preflight.ts';
 export * as hashes from '../runtime/controllers/template-hash.ts';
-export { splitTimeZone } from '../runtime/core/defragmentation/policy.ts';
 export {
   agentSettings,
   BACKUPS_EXEC,

@@ -57,7 +57,7 @@ spec:
         variables.parts.filter(part, has(part[1].schedule) && (
         part[1].schedule.matches(r'^((CRON_)?TZ=\S+\s+)?([-0-9,]*[-,])?([6-9][0-9]|[1-9][0-9]{2,})\b') ||
         part[1].schedule.matches(r'^((CRON_)?TZ=\S+\s+)?[-0-9,*/]+\s+([-0-9,]*[-,])?(2[4-9]|[3-9][0-9]|[1-9][0-9]{2,})\b') ||
-        !part[1].schedule.matches(r'^((CRON_)?TZ=\S+\s+)?\s*(@\w+|[^\s=]+(\s+\S+){4})\s*$')))
+        !part[1].schedule.matches(r'^((CRON_)?TZ=\S+\s+)?\s*(@every \S+|@\w+|[^\s=]+(\s+\S+){4})\s*$')))
         .map(part, string(part[0]) + '.schedule')
     - name: everyMinute
       expression: >-

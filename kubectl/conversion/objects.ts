@@ -1,5 +1,6 @@
 /** Converts manifests of `etcd.aenix.io/v1alpha1`, the predecessor of this API, and of the CoreOS operator. */
 import { API_VERSION, MAX_CLUSTER_NAME_LENGTH, MAX_SNAPSHOT_NAME_LENGTH, withNameSuffix } from '../../api/names.ts';
+import { isCronJobSchedule } from '../../api/util/cron.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { type Fields, isString, trackFields, withoutNulls } from '../util/fields.ts';
 import { convertClusterSpec, convertStore, warnUnconverted } from './aenix.ts';
@@ -58,6 +59,11 @@ const convertSchedule = (old: OldObject, rename: Rename): Manifest => {
     );
   }
   const schedule = fields.take('spec.schedule', isString);
+  if (schedule !== undefined && !isCronJobSchedule(schedule))
+    warn(
+      'spec.schedule',
+      'is not a schedule that a CronJob accepts, so check that the result does not report ScheduleInvalid',
+    );
   const metadata = convertMetadata(fields, withNameSuffix(name, '', MAX_CLUSTER_NAME_LENGTH));
   const spec = omitUndefined({ ...convertBackupSpec(old, rename), schedule });
   return { apiVersion: API_VERSION, kind: 'EtcdSnapshotSchedule', metadata, spec };

@@ -6,7 +6,6 @@ import { after, before, test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { API_VERSION } from '../../api/names.ts';
 import { computeScheduleTimes } from '../../runtime/adapters/calendar.ts';
-import { splitTimeZone } from '../../runtime/core/defragmentation/policy.ts';
 import { type ApiServer, startApiServer } from './apiserver.ts';
 import { definitions } from './definitions.ts';
 import { applyPolicies } from './policy-waits.ts';
@@ -90,9 +89,12 @@ for (const [spec, mistaken, meant, warning] of CASES) {
 test('says that a schedule never runs only if the operator finds it invalid', async () => {
   const valid = ['30 2 * * *', '59 23 31 12 *', '*/60 */24 * * *', '0,30 8-18 * * MON-FRI', '@daily', ' 0 3 * * * '];
   const invalid = ['0 25 * * *', '2 30 * * *', '60 * * * *', '0 8-24 * * *', '0 0 3 * * *', '0 3 * *', 'daily'];
-  for (const schedule of [...valid, ...invalid].flatMap((text) => [text, `CRON_TZ=Europe/Berlin ${text}`])) {
-    const parsed = splitTimeZone(schedule);
-    const isInvalid = 'invalid' in computeScheduleTimes(parsed.schedule, parsed.timeZone, 0);
+  const ofCronJobs = ['0/30 0/6 * * *', '? 3 ? * ?', '@every 1h30m'];
+  for (const schedule of [...valid, ...ofCronJobs, ...invalid].flatMap((text) => [
+    text,
+    `CRON_TZ=Europe/Berlin ${text}`,
+  ])) {
+    const isInvalid = 'invalid' in computeScheduleTimes(schedule, undefined, 0);
     const warnings = await warningsFor({ version, defragmentation: { schedule } });
     assert.equal(/spec.defragmentation.schedule never runs/.test(String(warnings)), isInvalid, schedule);
   }

@@ -14,10 +14,10 @@ export const withScheduleCheck = async (
   forecast: ClusterForecast,
   { backup, defragmentation }: EtcdClusterSpec,
 ): Promise<ClusterForecast> => {
-  const { computeScheduleTimes, splitTimeZone } = await import('../../lazy.ts');
+  const { computeScheduleTimes } = await import('../../lazy.ts');
   const schedules = [
     { field: 'backup', schedule: backup?.schedule ?? DAILY, timeZone: backup?.timeZone },
-    { field: 'defragmentation', ...splitTimeZone(defragmentation?.schedule ?? DAILY) },
+    { field: 'defragmentation', schedule: defragmentation?.schedule ?? DAILY, timeZone: undefined },
   ];
   const message = schedules
     .flatMap(({ field, schedule, timeZone }) => {

@@ -1,4 +1,5 @@
 /** Converts the chart's values for volumes, snapshots and defragmentation. */
+import { isCronJobSchedule } from '../../../api/util/cron.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { isBoolean, isString } from '../../util/fields.ts';
 import { MAX_KEEP_LAST } from '../manifest.ts';
@@ -37,21 +38,10 @@ export const convertStorage = (old: OldCluster): Json & { readonly size: string 
   return omitUndefined({ size, storageClassName: className === '-' ? '' : className, retention });
 };
 
-/** A CronJob accepts these in place of the five fields. */
-const MACROS = new Map([
-  ['@hourly', '0 * * * *'],
-  ['@daily', '0 0 * * *'],
-  ['@midnight', '0 0 * * *'],
-  ['@weekly', '0 0 * * 0'],
-  ['@monthly', '0 0 1 * *'],
-  ['@yearly', '0 0 1 1 *'],
-  ['@annually', '0 0 1 1 *'],
-]);
-
 const takeSchedule = ({ take, reject }: OldCluster, path: string, fallback: string): string => {
-  const text = take(path, isString)?.trim() ?? fallback;
-  const schedule = MACROS.get(text) ?? text;
-  if (schedule.split(/\s+/).length !== 5) reject(path.split('.'), `must have five cron fields, such as "${fallback}"`);
+  const schedule = take(path, isString)?.trim() ?? fallback;
+  if (!isCronJobSchedule(schedule))
+    reject(path.split('.'), `must be a schedule that a CronJob accepts, such as "${fallback}"`);
   return schedule;
 };
 

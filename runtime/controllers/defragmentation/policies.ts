@@ -4,7 +4,7 @@ import type { EtcdDefragPolicy, EtcdDefragPolicyStatus } from '../../../api/gene
 import { API_VERSION } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { type PolicyObserved, planPolicy, splitTimeZone } from '../../core/defragmentation/policy.ts';
+import { type PolicyObserved, planPolicy } from '../../core/defragmentation/policy.ts';
 import { isKubeError, isRejection, type Resource, resources, type Stored } from '../../ports/kube.ts';
 import { type Cache, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { milliseconds } from '../observe/metadata.ts';
@@ -27,7 +27,6 @@ const NAME_CONFLICT_RETRY_MS = 60_000;
 const observe = (ctx: DefragPolicyContext, policy: Stored<EtcdDefragPolicy>): PolicyObserved => {
   const { metadata, spec, status = {} } = policy;
   const now = ctx.clock.now();
-  const { schedule, timeZone } = splitTimeZone(spec.schedule);
   return {
     now,
     name: metadata.name,
@@ -35,7 +34,7 @@ const observe = (ctx: DefragPolicyContext, policy: Stored<EtcdDefragPolicy>): Po
     createdAt: milliseconds(metadata.creationTimestamp) ?? now,
     spec,
     status,
-    times: ctx.timesOf(schedule, timeZone, now),
+    times: ctx.timesOf(spec.schedule, undefined, now),
     runs: ctx.caches.defrags
       .byIndex(clusterKey({ namespace: metadata.namespace ?? '', name: spec.clusterRef.name }))
       .filter((defrag) => policyOf(defrag)?.uid === metadata.uid && defrag.metadata.deletionTimestamp === undefined)

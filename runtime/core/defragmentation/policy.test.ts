@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdDefragStatus } from '../../../api/generated/etcddefrag.gen.ts';
-import { type PolicyObserved, type PolicyRun, planPolicy, splitTimeZone } from './policy.ts';
+import { type PolicyObserved, type PolicyRun, planPolicy } from './policy.ts';
 
 const HOUR = 3_600_000;
 const NOW = Date.UTC(2030, 0, 1, 3);
@@ -86,11 +86,4 @@ describe('an EtcdDefragPolicy', () => {
       ['Active ScheduleInvalid write five fields', 'Ready ScheduleInvalid write five fields'],
     );
   });
-});
-
-it('a schedule may have a time zone prefix, as in cozystack/etcd-operator', () => {
-  assert.deepEqual(splitTimeZone('0 3 * * *'), { schedule: '0 3 * * *', timeZone: undefined });
-  const berlin = { schedule: '0 3 * * *', timeZone: 'Europe/Berlin' };
-  assert.deepEqual(splitTimeZone('CRON_TZ=Europe/Berlin 0 3 * * *'), berlin);
-  assert.deepEqual(splitTimeZone('TZ=Europe/Berlin 0 3 * * *'), berlin);
 });

@@ -48,14 +48,6 @@ const MIN_DEADLINE_SECONDS = 10;
 /** No watch reports that a quota was raised or an admission policy changed. */
 const REJECTED_RETRY_MS = 30_000;
 
-/** Splits off a `TZ=` or `CRON_TZ=` prefix, which cozystack/etcd-operator accepts in a schedule. */
-export const splitTimeZone = (
-  schedule: string,
-): { readonly schedule: string; readonly timeZone: string | undefined } => {
-  const [, timeZone, idle] = /^(?:CRON_)?TZ=(\S+)\s+(.*)$/.exec(schedule) ?? [];
-  return { schedule: idle ?? schedule, timeZone };
-};
-
 const time = (instant: Instant): string => new Date(instant).toISOString();
 
 const activeCondition = ({ spec, times, rejection }: PolicyObserved): ConditionValue => {

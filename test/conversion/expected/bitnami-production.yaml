@@ -99,7 +99,7 @@ spec:
           matchLabels:
             app: gateway
   backup:
-    schedule: 0 * * * *
+    schedule: "@hourly"
     retention:
       keepLast: 24
     destination:
