@@ -81,3 +81,7 @@ export class StoreError extends Error {
     this.detail = summary;
   }
 }
+
+/** Whether the store will not hand out an object that exists, as in an offline tier such as Azure Archive or Glacier. */
+export const isUnreadable = (error: unknown): error is StoreError =>
+  error instanceof StoreError && error.reason === 'Refused';

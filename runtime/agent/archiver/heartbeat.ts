@@ -24,17 +24,18 @@ const rejectCorruptBases = async ({ catalog, request, log }: Context): Promise<v
 export const createHeartbeatTask = (ctx: Context): (() => Promise<void>) => {
   const { catalog, request, log } = ctx;
   const { archive } = catalog;
-  let isRecorded = false;
+  // The record is renewed with each base snapshot, so that it is never much older than the archive.
+  let recorded: { readonly base: string | undefined } | undefined;
   return async () => {
     const base = findWindows(catalog.summary().usable).at(-1)?.bases.at(-1);
     if (base !== undefined && (await archive.store.find(archive.key(base))) === undefined) {
       log('the newest base snapshot has disappeared', { base: base.name });
-      isRecorded = false;
+      recorded = undefined;
       await catalog.refresh();
     }
-    if (isRecorded) return;
+    if (recorded !== undefined && recorded.base === base?.name) return;
     await rejectCorruptBases(ctx);
     await recordLineage(archive.store, archive.location, request.cluster);
-    isRecorded = true;
+    recorded = { base: base?.name };
   };
 };

@@ -1,7 +1,7 @@
 /** Reads and writes `lineage.json`, the record of where a history comes from. */
 import { LINEAGE_FILE } from '../../core/archive/layout.ts';
 import { type Lineage, MAX_LINEAGE_ITEMS } from '../../core/lineage/lineage.ts';
-import { StoreError } from '../../ports/snapshot-store.ts';
+import { isUnreadable, StoreError } from '../../ports/snapshot-store.ts';
 import { type ArchiveStore, collect } from '../archive/archive-store.ts';
 
 export const lineageKey = ({ prefix }: ArchiveStore): string => `${prefix}${LINEAGE_FILE}`;
@@ -12,7 +12,10 @@ const isList = (value: unknown, isItem: (item: never) => boolean): boolean =>
 const isParent = (parent: Record<string, unknown> | null): boolean =>
   isText(parent?.clusterID) && /^\d{1,19}$/.test(String(parent?.revision ?? 0)) && isList(parent?.writers, isText);
 
-/** Returns undefined if the record is missing or damaged. Its history then replaces none, so restores ask. */
+/**
+ * Returns undefined if the record is missing, damaged or offline. Its history then replaces none, so restores ask. The
+ * snapshots of the corrupt members in an offline record are older than it, and therefore offline too.
+ */
 export const readLineage = async (archive: ArchiveStore): Promise<Lineage | undefined> => {
   try {
     const text = (await collect(archive.store.read(lineageKey(archive)))).toString('utf8');
@@ -22,7 +25,8 @@ export const readLineage = async (archive: ArchiveStore): Promise<Lineage | unde
     return isValid ? { writer, parents, sources, corruptMembers } : undefined;
   } catch (error) {
     const isMissing = error instanceof StoreError && error.reason === 'NotFound';
-    if (isMissing || error instanceof SyntaxError || error instanceof RangeError) return undefined;
+    if (isMissing || isUnreadable(error) || error instanceof SyntaxError || error instanceof RangeError)
+      return undefined;
     throw error;
   }
 };

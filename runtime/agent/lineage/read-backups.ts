@@ -6,7 +6,7 @@ import { findWindows, toArchiveWindow } from '../../core/archive/windows.ts';
 import { type FoundSnapshot, summarizeHistory } from '../../core/lineage/summary.ts';
 import { BACKUPS_REQUEST_ENV, type BackupsRequest } from '../../core/store/archive.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
-import { type SnapshotStore, StoreError } from '../../ports/snapshot-store.ts';
+import { isUnreadable, type SnapshotStore, StoreError } from '../../ports/snapshot-store.ts';
 import { ArchiveStore, listClusterIDs, rootOf } from '../archive/archive-store.ts';
 import { findMissingKey, readKeyIDs } from '../archive/object-keys.ts';
 import { loadKeysFor } from '../encryption/snapshot-keys.ts';
@@ -83,9 +83,11 @@ const describeUnidentified = (
   { key, manifest }: ListedSnapshot,
 ): Pick<StoredBackups, 'unidentified'> => {
   if (!(manifest instanceof Error)) return {};
+  const uri = store.uri(key);
+  if (isUnreadable(manifest)) return { unidentified: { uri, why: `its manifest cannot be read (${manifest.detail})` } };
   if (manifest instanceof StoreError && manifest.reason !== 'NotFound') throw manifest;
   const why = manifest instanceof StoreError ? 'it has no manifest' : manifest.message;
-  return { unidentified: { uri: store.uri(key), why } };
+  return { unidentified: { uri, why } };
 };
 
 /**

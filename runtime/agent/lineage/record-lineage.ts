@@ -7,10 +7,25 @@ import type { ArchiverRequest } from '../../core/store/archive.ts';
 import type { StoreLocation } from '../../core/store/location.ts';
 import type { SnapshotStore } from '../../ports/snapshot-store.ts';
 import { ArchiveStore } from '../archive/archive-store.ts';
-import { readLineage, writeLineage } from './lineage-file.ts';
+import { lineageKey, readLineage, writeLineage } from './lineage-file.ts';
 import { ignoreAccessDenied, readBackups } from './read-backups.ts';
+import { concernsOneObject } from './read-snapshots.ts';
 
 type Cluster = ArchiverRequest['cluster'];
+
+/** Lifecycle rules count in days. */
+const REWRITE_AFTER_MS = 12 * 3_600_000;
+
+/** Keeps the record about as young as the newest backup, so that no rule moves it to an offline tier before that. */
+const keepOnline = async (archive: ArchiveStore, { histories }: StoredBackups, lineage: Lineage): Promise<void> => {
+  const own = histories.find(({ clusterID }) => clusterID === archive.clusterID);
+  const stored = await archive.store.find(lineageKey(archive));
+  if (own === undefined || stored === undefined || Date.parse(own.time) - stored.modified < REWRITE_AFTER_MS) return;
+  // A locked bucket may refuse to replace it, which loses nothing.
+  await writeLineage(archive, lineage).catch((error: unknown) => {
+    if (!concernsOneObject(error)) throw error;
+  });
+};
 
 const updateLineage = async (
   archive: ArchiveStore,
@@ -21,7 +36,8 @@ const updateLineage = async (
   const before = await readLineage(archive);
   const lineage = extendLineage(backups, cluster, before, replacesAll);
   const isEmpty = lineage.parents.length + lineage.sources.length + lineage.corruptMembers.length === 0;
-  if (!isEmpty && !equalJson(lineage, before)) await writeLineage(archive, lineage);
+  if (!isEmpty)
+    await (equalJson(lineage, before) ? keepOnline(archive, backups, lineage) : writeLineage(archive, lineage));
   return lineage;
 };
 

@@ -2,7 +2,16 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { MARKER_KINDS } from '../../core/archive/layout.ts';
 import { readSearchReport } from '../../core/lineage/search.ts';
-import { ARCHIVE_URI, type Cluster, type Destination, openDestination, revisionOf } from './histories.fixture.ts';
+import { StoreError } from '../../ports/snapshot-store.ts';
+import {
+  ARCHIVE_URI,
+  type Cluster,
+  type Destination,
+  LOCATION,
+  openDestination,
+  revisionOf,
+} from './histories.fixture.ts';
+import { readBackups } from './read-backups.ts';
 
 const RESTORE = { ifExists: 'Restore' } as const;
 
@@ -273,5 +282,79 @@ describe("an archiver's claim", () => {
     assert.equal(claim.lost.aborted, true);
     await d.mark(original, 'closed');
     await d.claimOf(original).acquire();
+  });
+});
+
+describe('objects in an offline tier', () => {
+  const DAY_MS = 86_400_000;
+
+  const takeOffline = (d: Destination, isOffline: (key: string, ageMs: number) => boolean): void => {
+    const { read } = d.store;
+    d.store.read = async function* (key, call) {
+      const { modified = d.state.now } = d.objects.get(key) ?? {};
+      if (isOffline(key, d.state.now - modified)) throw new StoreError('Refused', `read ${key}`, 'BlobArchived');
+      yield* read(key, call);
+    };
+  };
+  const olderThanAMonth = (_: string, ageMs: number): boolean => ageMs > 30 * DAY_MS;
+
+  const archive = async (d: Destination, cluster: Cluster): Promise<void> => {
+    await d.base(cluster);
+    await d.flush(cluster);
+    d.write(cluster);
+    await d.flush(cluster);
+  };
+
+  /** A cluster that replaced the history of another EtcdCluster 40 days ago, which only its lineage.json shows. */
+  const restoredLongAgo = async (d: Destination): Promise<Cluster> => {
+    const old = d.create();
+    await archive(d, old);
+    const cluster = d.create({ first: 1e9, ancestry: { parents: [{ clusterID: old.clusterID }] } });
+    await d.snapshot(cluster);
+    d.state.now += 40 * DAY_MS;
+    await archive(d, cluster);
+    return cluster;
+  };
+
+  for (const writer of ['snapshot', 'heartbeat'] as const) {
+    test(`do not include the lineage, which a ${writer} writes again`, async () => {
+      await using d = await openDestination();
+      const cluster = await restoredLongAgo(d);
+      await d[writer](cluster);
+      await d.mark(cluster, 'closed');
+      takeOffline(d, olderThanAMonth);
+      assert.equal((await d.search({ ifExists: 'Restore' })).source?.clusterID, cluster.clusterID);
+      assert.deepEqual(await d.restore(undefined), cluster.rows);
+    });
+  }
+
+  test('make a restore ask if the lineage is among them, until the archiver has rebuilt it', async () => {
+    await using d = await openDestination();
+    const cluster = await restoredLongAgo(d);
+    takeOffline(d, olderThanAMonth);
+    assert.equal((await readBackups(d.store, LOCATION, 'all')).histories.length, 2);
+    await assert.rejects(d.restore(undefined), /several histories/);
+    await d.heartbeat(cluster);
+    assert.deepEqual(await d.restore(undefined), cluster.rows);
+  });
+
+  test('do not block a closed archive that is online', async () => {
+    await using d = await openDestination();
+    const cluster = d.create();
+    await d.snapshot(cluster);
+    d.state.now += 40 * DAY_MS;
+    await archive(d, cluster);
+    await d.mark(cluster, 'closed');
+    takeOffline(d, olderThanAMonth);
+    assert.deepEqual(await d.restore(undefined), cluster.rows);
+  });
+
+  test('are not taken for no backup', async () => {
+    await using d = await openDestination();
+    await d.snapshot(d.create());
+    takeOffline(d, (key) => key.includes('nightly'));
+    const { reason, message } = await d.search({ ifExists: 'Restore' });
+    assert.equal(reason, 'BackupExists');
+    assert.match(message, /may be the newest backup, but .*BlobArchived/);
   });
 });
