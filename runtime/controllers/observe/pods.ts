@@ -113,6 +113,25 @@ const readTrust = ({ metadata: { annotations = {} }, spec }: Stored<Pod>): Obser
   return client === undefined && peer === undefined ? undefined : trust;
 };
 
+/**
+ * Whether another etcd has answered at an address that the Pod no longer has. The API keeps showing the IP of a Pod that
+ * is terminating or on an unavailable node, while the network may have given it to another Pod.
+ */
+const isAnsweredByOther = (
+  { caches }: ControllerContext,
+  { namespace }: ClusterName,
+  { metadata }: Stored<Pod>,
+  etcd: ObservedPod['etcd'],
+): boolean => {
+  const { incarnation, clusterID, memberID } =
+    caches.members.get(namespace, metadata.labels?.[LABELS.member] ?? '')?.status ?? {};
+  if (!etcd.known || incarnation !== metadata.labels?.[LABELS.incarnation]) return false;
+  const { clusterId, memberId } = etcd.value;
+  return (clusterID ?? clusterId) !== clusterId || (memberID ?? memberId) !== memberId;
+};
+
+const REUSED_ADDRESS = unknown('another etcd responds at its address');
+
 export const observedPod = async (
   ctx: ControllerContext,
   cluster: ClusterName,
@@ -143,6 +162,10 @@ export const observedPod = async (
           },
           signal,
         );
+  const verifiedContainer = metadata.annotations?.[ANNOTATIONS.verifiedContainer];
+  // An unverified Pod may be terminating because it does run on foreign data, which must still be reported.
+  const mayHaveLostIP = isNodeUnavailable(host) || (deleting && container.id === verifiedContainer);
+  const isReused = mayHaveLostIP && isAnsweredByOther(ctx, cluster, pod, member.etcd);
   return {
     name: metadata.name,
     uid: metadata.uid,
@@ -178,10 +201,10 @@ export const observedPod = async (
     eviction: Object.fromEntries(
       [...Object.values(EVICTION_ANNOTATIONS), ANNOTATIONS.eviction].map((key) => [key, metadata.annotations?.[key]]),
     ),
-    verifiedContainer: metadata.annotations?.[ANNOTATIONS.verifiedContainer],
+    verifiedContainer,
     container,
     unreadyOther: unreadyOther(pod),
     seed: await observeSeed(ctx, pod, signal),
-    ...member,
+    ...(isReused ? { etcd: REUSED_ADDRESS, metrics: REUSED_ADDRESS } : member),
   };
 };
