@@ -1,16 +1,13 @@
 import { NODATA, NOTFOUND, Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { checkServerIdentity, connect } from 'node:tls';
-import { clusterDomainOf, sharedSearchDomains } from '../../api/util/cluster-domain.ts';
+import { MAX_DNS_NAME_LENGTH, sharedSearchDomains } from '../../api/util/cluster-domain.ts';
 import type { Peers } from '../ports/peers.ts';
+import { readResolvConf } from './resolv-conf.ts';
 import { contextOptions } from './tls-context.ts';
 
 const codeOf = (error: unknown): string => (error instanceof Error && 'code' in error ? String(error.code) : '');
-
-const RESOLV_CONF = '/etc/resolv.conf';
 
 /**
  * The names that a Pod in `namespace` would look up for `host`, given its search domains. Undefined if `resolvConf` is
@@ -24,15 +21,12 @@ export const expandSearchDomains = (
   const shared = sharedSearchDomains(resolvConf);
   if (shared === undefined) return undefined;
   const domains = host.endsWith('.') ? [] : [`${namespace}.${shared[0]}`, ...shared];
-  return [...domains.map((domain) => `${host}.${domain}`), host];
+  return [...domains.map((domain) => `${host}.${domain}`).filter(({ length }) => length <= MAX_DNS_NAME_LENGTH), host];
 };
-
-export const readClusterDomain = (): string | undefined =>
-  existsSync(RESOLV_CONF) ? clusterDomainOf(readFileSync(RESOLV_CONF, 'utf8')) : undefined;
 
 /** Avoids `dns.lookup`, which cannot be cancelled, so one tenant's slow lookups would delay everyone else's. */
 const isNameMissing: Peers['isNameMissing'] = async (host, namespace, signal) => {
-  const names = expandSearchDomains(await readFile(RESOLV_CONF, { encoding: 'utf8', signal }), host, namespace);
+  const names = expandSearchDomains(readResolvConf(), host, namespace);
   if (names === undefined || isIP(host) !== 0) return false;
   const resolver = new Resolver();
   const cancel = (): void => resolver.cancel();

@@ -20,6 +20,7 @@ import {
 import { Etcd3 } from 'etcd3';
 import { plainText } from '../../../api/util/plain-text.ts';
 import type { EtcdEndpoint, EtcdTls } from '../../ports/etcd.ts';
+import { resolvableURL } from '../resolv-conf.ts';
 import { sharedContext } from '../tls-context.ts';
 import type { GrpcFailure } from './errors.ts';
 import { type MessageFields, parseMessageFields } from './message-fields.ts';
@@ -125,15 +126,17 @@ const grpcTarget = (url: string): string => {
 export class EtcdChannel extends Etcd3 {
   constructor({ url, tls }: EtcdEndpoint, maxMessageBytes = MAX_MESSAGE_BYTES) {
     let channel: Channel | undefined;
+    const dialed = resolvableURL(url);
+    const serverName = tls?.serverName ?? (dialed === url ? undefined : new URL(url).hostname);
     super({
-      hosts: grpcTarget(url),
+      hosts: grpcTarget(dialed),
       faultHandling: noRetries,
       grpcOptions: {
         ...channelOptions,
         'grpc.max_receive_message_length': maxMessageBytes,
-        ...(tls?.serverName === undefined
+        ...(serverName === undefined
           ? {}
-          : { 'grpc.ssl_target_name_override': tls.serverName, 'grpc.default_authority': tls.serverName }),
+          : { 'grpc.ssl_target_name_override': serverName, 'grpc.default_authority': serverName }),
         // etcd3 creates a client per service, and each would otherwise open its own connection.
         channelFactoryOverride: (address: string, _: unknown, options: object) => {
           channel ??= new Channel(address, closingSilentSockets(channelCredentials(url, tls)), options);

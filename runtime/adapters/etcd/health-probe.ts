@@ -1,6 +1,7 @@
 import { plainText } from '../../../api/util/plain-text.ts';
 import { type EtcdCall, EtcdError, type EtcdHealthProbe, type EtcdProbe } from '../../ports/etcd.ts';
 import { type BoundedResponse, fetchBounded, ResponseTooLargeError } from '../bounded-fetch.ts';
+import { resolvableURL } from '../resolv-conf.ts';
 import { readEtcdMetrics } from './metrics-text.ts';
 
 const READ_MS = 2_000;
@@ -22,7 +23,7 @@ const request = async (
   const createError = (reason: EtcdError['reason'], detail: string, cause: unknown) =>
     new EtcdError({ reason, operation, url, detail, mayHaveHappened: false, cause });
   try {
-    return await fetchBounded(new URL(`/${operation}`, url), maxBytes, signal);
+    return await fetchBounded(new URL(`/${operation}`, resolvableURL(url)), maxBytes, signal);
   } catch (cause) {
     if (call?.signal?.aborted === true) throw createError('Cancelled', 'cancelled by the caller', cause);
     if (deadline.aborted) throw createError('Timeout', `no response within ${deadlineMs} ms`, cause);
