@@ -59,6 +59,9 @@ export const FEATURE_GATES = [
   'TxnModeWriteWithSharedBuffer',
 ] as const;
 
+/** etcd 3.6 exits on these gates. */
+const GATES_SINCE_37: readonly (typeof FEATURE_GATES)[number][] = ['FastLeaseKeepAlive', 'PriorityRequest'];
+
 /** The operator decides for each start of a member whether it gets this gate. A spec may repeat it, to no effect. */
 export const CORRUPT_CHECK_GATE = 'InitialCorruptCheck=true';
 
@@ -231,6 +234,7 @@ export type ExtraConfig = {
 /**
  * Translates valid extra flags for the configuration file of one minor version, so that an upgrade needs no edit. Those
  * that etcd 3.5 lacks are left out: the API server rejects them in such a spec, but a policy's default reaches all.
+ * So are the feature gates that 3.6 lacks.
  */
 export const extraConfig = (flags: Readonly<Record<string, string>>, minor: string): ExtraConfig => {
   const entries: Record<string, ConfigValue> = {};
@@ -243,5 +247,6 @@ export const extraConfig = (flags: Readonly<Record<string, string>>, minor: stri
     else if (type === GATE_LIST) gates.push(...text.split(',').filter((entry) => entry !== CORRUPT_CHECK_GATE));
     else entries[name] = type.encode(text);
   }
-  return { entries, gates };
+  const lacking = minor === '3.6' ? GATES_SINCE_37 : [];
+  return { entries, gates: gates.filter((entry) => !lacking.some((gate) => entry.startsWith(`${gate}=`))) };
 };

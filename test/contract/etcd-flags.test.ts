@@ -77,6 +77,11 @@ for (const version of memberEtcdVersions) {
         gates.filter((gate) => !known.includes(gate)),
         [],
       );
+      const all = { 'feature-gates': FEATURE_GATES.map((gate) => `${gate}=true`).join() };
+      assert.deepEqual(
+        extraConfig(all, version.slice(0, 3)).gates,
+        FEATURE_GATES.filter((gate) => gates.includes(gate)).map((gate) => `${gate}=true`),
+      );
     });
 
     // etcd ignores an unknown key, but names a known one whose value has the wrong type.

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
+import { extraConfig } from '../../../api/etcd-flags.ts';
 import { ETCD_OPTIONS } from '../../../api/etcd-options.ts';
 import {
   type EtcdConfig,
@@ -117,6 +118,12 @@ describe('the configuration file', () => {
     assert.equal('feature-gates' in read({ initialCorruptCheck: false }), false);
     assert.equal('experimental-initial-corrupt-check' in read({ minor: '3.5', initialCorruptCheck: false }), false);
     assert.equal('feature-gates' in read({ initialCorruptCheck: true }), true);
+  });
+
+  test('leaves out the feature gates that a version lacks, on which it would exit', () => {
+    const flags = { 'feature-gates': 'PriorityRequest=true,LeaseCheckpoint=true,FastLeaseKeepAlive=false' };
+    assert.deepEqual(extraConfig(flags, '3.6').gates, ['LeaseCheckpoint=true']);
+    assert.equal(extraConfig(flags, '3.7').gates.join(), flags['feature-gates']);
   });
 
   test('forces a new cluster only on request', () => {
