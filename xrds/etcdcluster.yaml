@@ -3466,14 +3466,14 @@ spec:
                   description: >-
                     Seconds for which the other members must have been ready in the client Service before the operator
                     takes a member out of it, so that a load balancer can follow. That member then keeps running for as
-                    long, up to 15 seconds. Defaults to 180 if externalService is a LoadBalancer, and otherwise to 0.
+                    long, so that it can let go. Defaults to 180 if externalService is a LoadBalancer, and otherwise to 0.
                 progressDeadlineSeconds:
                   type: integer
                   format: int32
                   minimum: 1
                   description: >-
                     Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working
-                    on it. Defaults to 600. The operator adds minReadySeconds for each member.
+                    on it. Defaults to 600. The operator adds twice minReadySeconds for each member.
             status:
               type: object
               description: Observed state of the cluster. Crossplane adds the conditions.

@@ -2400,11 +2400,11 @@ export interface EtcdClusterSpec {
    */
   suspend?: boolean;
   /**
-   * Seconds for which the other members must have been ready in the client Service before the operator takes a member out of it, so that a load balancer can follow. That member then keeps running for as long, up to 15 seconds. Defaults to 180 if externalService is a LoadBalancer, and otherwise to 0.
+   * Seconds for which the other members must have been ready in the client Service before the operator takes a member out of it, so that a load balancer can follow. That member then keeps running for as long, so that it can let go. Defaults to 180 if externalService is a LoadBalancer, and otherwise to 0.
    */
   minReadySeconds?: number;
   /**
-   * Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working on it. Defaults to 600. The operator adds minReadySeconds for each member.
+   * Seconds after which an unfinished change is reported as DeadlineExceeded. The operator keeps working on it. Defaults to 600. The operator adds twice minReadySeconds for each member.
    */
   progressDeadlineSeconds?: number;
   /**

@@ -5,7 +5,7 @@ import { mayLeaveService } from '../../core/cluster/maintenance.ts';
 import type { Slot } from '../../core/cluster/state.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
 import { MAX_QUICK_DEFRAG_BYTES } from '../../core/defragmentation/connections.ts';
-import { leavesBeforeStopping, propagationMs } from '../../core/updates/stopping.ts';
+import { leavesBeforeStopping, propagationMs, SERVICE_PROPAGATION_MS } from '../../core/updates/stopping.ts';
 import { sleep } from '../../ports/clock.ts';
 import { DONE, type Outcome, patchPod, type StepContext } from '../writes.ts';
 
@@ -41,14 +41,16 @@ export const divertBeforeBlocking = async (
   const open = s.occupied.filter((slot) => slot.serving && slot.pod?.uid === pod.uid && slot.pod.diverted !== true);
   if (open.length === 0 || !mayLeaveService(s, open, { forLong: false })) return;
   await setDiverted(stepCtx, pod, true);
-  await sleep(stepCtx.ctx.clock, propagationMs(s), stepCtx.signal);
+  // This wait occupies a worker, and a late client of a member that only blocks is delayed, not refused.
+  await sleep(stepCtx.ctx.clock, Math.min(propagationMs(s), SERVICE_PROPAGATION_MS), stepCtx.signal);
 };
 
-const leavingFor = (recheckMs: number): Outcome => ({
+/** During a longer wait, the members are still probed, the other rules run and the status is written. */
+const leavingFor = (remainingMs: number): Outcome => ({
   was: 'requeue',
-  recheckMs,
+  recheckMs: Math.min(remainingMs, SERVICE_PROPAGATION_MS),
   why: 'the Pod is leaving the client Service',
-  isBrief: true,
+  ...(remainingMs <= SERVICE_PROPAGATION_MS ? { isBrief: true } : {}),
 });
 
 /**

@@ -109,7 +109,7 @@ const isPastDeadline = ({ s: { quorum, observed } }: StatusInput): boolean => {
   const progressing = quorum?.status.conditions?.find(({ type }) => type === 'Progressing');
   if (progressing?.reason === 'DeadlineExceeded') return true;
   const { progressDeadlineSeconds = 600, minReadySeconds = 0, replicas = 0 } = quorum?.spec ?? {};
-  const seconds = progressDeadlineSeconds + replicas * minReadySeconds;
+  const seconds = progressDeadlineSeconds + 2 * replicas * minReadySeconds;
   return progressing?.status === 'True' && observed.now - Date.parse(progressing.lastTransitionTime) > seconds * 1_000;
 };
 

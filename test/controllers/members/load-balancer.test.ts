@@ -75,6 +75,43 @@ describe('a client behind a load balancer always has a target during', () => {
   }
 });
 
+describe('a load balancer that drops a target as slowly as it adds one', () => {
+  const { 'a rollout': rollout, 'a move of all members to other volumes': move } = CHANGES;
+  for (const [what, change] of Object.entries({ rollout, move })) {
+    it(
+      `never has a stopped member as a target during a ${what}`,
+      behindLoadBalancer(
+        {},
+        async (harness, client) => {
+          await change?.(harness);
+          await harness.advance(SLOW_NETWORK.loadBalancerMs);
+          assert.deepEqual(client, UNDISTURBED);
+          assert.deepEqual(
+            harness.events.filter(({ type }) => type === 'Warning'),
+            [],
+          );
+        },
+        (harness) => harness.slowDown({ ...SLOW_NETWORK, serviceMs: SLOW_NETWORK.loadBalancerMs }),
+      ),
+    );
+  }
+
+  it(
+    'does not delay the repair of another member, or freeze the status',
+    behindLoadBalancer({}, async (harness) => {
+      const isLeaving = ({ metadata }: Harness['pods'][number]) => metadata.labels?.[LABELS.role] === ROLE_DIVERTED;
+      harness.edit(NEW_OPTIONS);
+      await harness.until(({ pods }) => pods.some(isLeaving), 'a member leaves the Service');
+      await harness.advance(60_000);
+      assert.equal(condition(harness, 'Progressing')?.reason, 'RollingOut');
+      assert.equal(condition(harness, 'Stalled')?.status, 'False');
+      harness.remove(resources.pods, harness.pods.find((pod) => !isLeaving(pod))?.metadata.name ?? '');
+      await harness.advance(30_000);
+      assert.equal(condition(harness, 'Available')?.reason, 'QuorumHealthy');
+    }),
+  );
+});
+
 describe('minReadySeconds', () => {
   it(
     'is what protects that client',
@@ -118,7 +155,7 @@ describe('minReadySeconds', () => {
     'does not count against the progress deadline',
     withCluster({ minReadySeconds: 300, progressDeadlineSeconds: 120 }, async (harness) => {
       harness.edit(NEW_OPTIONS);
-      await harness.advance(700_000);
+      await harness.advance(1_400_000);
       assert.equal(condition(harness, 'Progressing')?.reason, 'RollingOut');
     }),
   );
