@@ -27,7 +27,7 @@ import { observeUnlabelled } from './members/unlabelled.ts';
 import { observedBudget, observedMembers, observedQuorum, observedRestores } from './observe/cluster-objects.ts';
 import { observeCpuUse } from './observe/cpu-use.ts';
 import { mustReadEtcdCluster, observeEtcdClusterAndNamespace } from './observe/etcd-cluster.ts';
-import { fetchMemberList, runAlarmProbes, withMetrics } from './observe/etcd-status.ts';
+import { fetchMemberList, fetchUnconfirmedMembers, runAlarmProbes, withMetrics } from './observe/etcd-status.ts';
 import { observeHistory } from './observe/history.ts';
 import { observedImageChecks } from './observe/image-checks.ts';
 import { observeLatencies } from './observe/latencies.ts';
@@ -134,8 +134,9 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
   const restores = observedRestores(ctx, cluster, archive);
   const history = observeHistory(ctx, cluster, quorum?.status.clusterID, queryable);
   const hasUsers = ctx.caches.users.byIndex(clusterKey(cluster)).some(({ status }) => status?.secretName !== undefined);
-  const [membership, retained, previousVolumes, hasLocalVolume, owners] = await Promise.all([
+  const [membership, unconfirmedMembers, retained, previousVolumes, hasLocalVolume, owners] = await Promise.all([
     fetchMemberList(ctx, cluster, queryable, signal),
+    fetchUnconfirmedMembers(ctx, cluster, quorum?.status.clusterID, pods, signal),
     observeRetainedVolumes(ctx, cluster, quorum, signal),
     observePreviousVolumes(ctx, cluster, quorum, members, signal),
     observeLocalVolume(ctx, cluster, quorum?.status.voters ?? [], members, signal),
@@ -159,6 +160,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     ...omitUndefined({ signingKeys: observeSigningKeys(ctx, cluster, keys) }),
     ...takeover,
     membership,
+    ...omitUndefined({ unconfirmedMembers }),
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),
     ...omitUndefined({ archive, searchPods: await observeSearchPods(ctx, cluster, quorum, members, signal) }),
     timeouts: ctx.nodeTimeouts,

@@ -148,6 +148,8 @@ export type FakeEtcd = {
    * Fails new TLS handshakes with this error, or accepts them again if it is undefined. Open connections keep working.
    */
   refuseHandshakes(url: string, error: string | undefined): void;
+  /** Adds a voter that has not started, as `etcdctl member add` does, and returns its ID. */
+  addVoter(clientURL: string, peerURL: string): MemberId;
   raiseAlarm(memberId: MemberId, alarm: EtcdAlarmKind): void;
   /** Corrupts the data on the disk, so that it differs from the other members' at the same revision. */
   corrupt(disk: string): void;
@@ -1421,6 +1423,16 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     },
     refuseHandshakes: (url, error) => {
       handshakeErrors.set(url, error);
+    },
+    addVoter: (url, peerURL) => {
+      const cluster = clusterAt(url);
+      const id = deriveId(peerURL, cluster.token);
+      const member: EtcdMember = { id, name: '', peerURLs: [peerURL], clientURLs: [], isLearner: false };
+      commit(cluster, { members: new Map(cluster.committed.members).set(id, member) });
+      // The members apply the entry before they need the new vote.
+      for (const { data } of processesOf(cluster).filter(alive)) data.applied = cluster.committed;
+      settle(cluster);
+      return id;
     },
     raiseAlarm: (memberId, alarm) => {
       const cluster = [...clusters].find(({ committed }) => committed.members.has(memberId));

@@ -707,9 +707,12 @@ export const createFakeKubelet = (options: FakeKubeletOptions): FakeKubelet => {
       if (isFilled || restoreInto(pod, record.disk) !== undefined) start(pod, record);
       else record.restartAt = clock.elapsed() + 10_000;
     }
+    const path = pod.spec?.containers[0]?.readinessProbe?.httpGet?.path;
     const ready =
       record.process?.running === true &&
-      (await etcd.probe.readyz(record.process.metricsURL).then(
+      (await etcd.probe[path?.includes('serializable=true') === true ? 'livez' : 'readyz'](
+        record.process.metricsURL,
+      ).then(
         ({ ok }) => ok,
         () => false,
       ));

@@ -176,6 +176,28 @@ export const fetchMemberList = async (
   return unknown(why);
 };
 
+/** Fetches the member list as the most up-to-date member has it, if no member has a leader that could confirm it. */
+export const fetchUnconfirmedMembers = async (
+  ctx: ControllerContext,
+  cluster: ClusterName,
+  clusterID: string | undefined,
+  pods: readonly ObservedPod[],
+  signal: AbortSignal,
+): Promise<EtcdMembership['members'] | undefined> => {
+  const responding = pods.flatMap(({ name, ip, config, etcd }) =>
+    ip !== undefined && etcd.known && etcd.value.clusterId === clusterID ? [{ name, ip, config, ...etcd.value }] : [],
+  );
+  const [newest] = responding.toSorted((a, b) => Number(b.raftAppliedIndex - a.raftAppliedIndex));
+  if (newest === undefined || responding.some(({ leaderId }) => leaderId !== undefined)) return undefined;
+  const { name, ip, config } = newest;
+  try {
+    const client = ctx.clientFactory.client(cluster, { name, ip, config });
+    return (await client.memberList({ linearizable: false }, { signal, deadlineMs: STATUS_DEADLINE_MS })).members;
+  } catch {
+    return undefined;
+  }
+};
+
 /** Adds the results of the expensive probes that run only after an alarm. */
 export const runAlarmProbes = async (
   ctx: ControllerContext,

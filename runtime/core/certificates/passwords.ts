@@ -105,7 +105,13 @@ export const checkPassword: Rule<Recorded> = {
     if (auth === undefined) return undefined;
     const isMissing = !auth.password.known && auth.password.reason === 'SecretMissing';
     if (isMissing && s.quorum.spec.auth?.generatePassword === true) return { do: 'KeepPassword', as: 'generated' };
-    return auth.accepted === 'none' ? { do: 'AskHuman', ...describeLockout(s, auth) } : holdNewCluster(s, auth);
+    if (auth.accepted !== 'none') return holdNewCluster(s, auth);
+    const { reason, message } = describeLockout(s, auth);
+    const effect =
+      isBootstrapped(s) && reason === 'AuthRequiredNotConfigured'
+        ? '. Until then, a member that restarts gets no clients, because it cannot be verified'
+        : '';
+    return { do: 'AskHuman', reason, message: `${message}${effect}` };
   },
 };
 

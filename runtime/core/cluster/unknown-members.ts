@@ -18,6 +18,16 @@ export const findUnknownMembers = (s: ClusterState): readonly EtcdMember[] => {
   return observed.membership.value.members.filter(({ id }) => !ours.has(id));
 };
 
+/** Voters that were added by hand, as far as a member without a leader knows. They raise the majority. */
+export const findUnconfirmedVoters = ({ observed, quorum }: ClusterState): readonly EtcdMember[] =>
+  (observed.unconfirmedMembers ?? []).filter(
+    (listed) =>
+      !listed.isLearner &&
+      listedIncarnation(observed, listed) === undefined &&
+      !observed.members.some(({ status }) => status.memberID === listed.id) &&
+      quorum?.status.takingOver?.oldMembers?.some(({ id }) => id === listed.id) !== true,
+  );
+
 export type ListedIncarnation = {
   /** Name of its EtcdMember, which may not exist. */
   readonly member: string;

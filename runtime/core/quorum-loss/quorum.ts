@@ -2,12 +2,15 @@
 
 import { incarnationName, LABELS } from '../../../api/names.ts';
 import type { Reason } from '../../../api/reasons.ts';
+import { compareVersions } from '../../../api/upgrade-path.ts';
+import type { EtcdMember } from '../../ports/etcd.ts';
 import { describeForeignObjects } from '../bootstrap/foreign-members.ts';
 import { wait } from '../cluster/hold.ts';
 import { RETRY_MS, type Rule, STARTING_RECHECK_MS, withTraits } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, majority, type Slot, type Unlisted } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { reportOnly, SUSPENDED } from '../cluster/suspension.ts';
+import { findUnconfirmedVoters } from '../cluster/unknown-members.ts';
 import { copiedFrom, copyWarning } from '../members/copied-volumes.ts';
 import { findStartBlocker } from '../members/restart.ts';
 import { allPods, allVolumes, checkMemberSpecs, hasLostData, isVerifiedStart } from '../pods/member-predicates.ts';
@@ -19,6 +22,7 @@ import { type Confirmation, evaluateConfirmation } from './confirmation.ts';
 import {
   adviceForCopiedVolumes,
   adviceWithoutSnapshot,
+  adviceWithoutSource,
   describeRemainingData,
   joinAdvice,
   recoveryAdvice,
@@ -111,19 +115,35 @@ const QUORUM_MAY_RETURN = 'a majority still has its data and may serve again by 
 const isVoter = ({ quorum }: ClusterState, { member }: Slot): boolean =>
   quorum?.status.voters?.includes(member.name) !== false;
 
-/**
- * Whether quorum may still return without intervention, because a majority has its data and the loss is recent enough
- * for members to be restarting.
- */
-const mayRegainQuorum = (s: ClusterState, voters: number): boolean => {
+const intactVoters = (s: ClusterState): readonly Slot[] =>
+  s.occupied.filter((slot) => !hasLostData(slot) && isVoter(s, slot));
+
+/** Whether the loss is recent enough for members to be restarting. */
+const isRecent = (s: ClusterState, voters: number): boolean => {
   const since = s.quorum?.status.loss?.since;
-  const intact = s.occupied.filter((slot) => !hasLostData(slot) && isVoter(s, slot));
   // A member that has not been verified since it started has not had a leader yet.
-  const running = intact.flatMap(({ pod }) => (pod?.container.state === 'running' && !pod.deleting ? [pod] : []));
+  const running = intactVoters(s).flatMap(({ pod }) =>
+    pod?.container.state === 'running' && !pod.deleting ? [pod] : [],
+  );
   const isReconnecting = running.length >= majority(voters) && !running.every(isVerifiedStart);
   const graceMs = RESTART_GRACE_MS + (isReconnecting ? DNS_GRACE_MS : 0);
-  if (since !== undefined && s.observed.now - Date.parse(since) >= graceMs) return false;
-  return intact.length >= majority(voters);
+  return since === undefined || s.observed.now - Date.parse(since) < graceMs;
+};
+
+/** The first etcd version with `/readyz`. The Pod of an earlier one stays ready without quorum. */
+const READY_ONLY_WITH_QUORUM = '3.5.11';
+
+/**
+ * A ready Pod counts even if the controller cannot reach it, because then only the controller is cut off and the member
+ * can still vote. It also counts without a leader, because it had one seconds ago and can elect another.
+ */
+const canVote = ({ pod, member }: Slot): boolean => {
+  if (pod === undefined) return false;
+  const byMetrics = pod.metrics?.known === true ? pod.metrics.value.hasLeader : undefined;
+  const hasLeader = pod.etcd.known ? pod.etcd.value.leaderId !== undefined : byMetrics;
+  if (pod.etcd.known && hasLeader === true) return true;
+  const version = pod.etcd.known ? pod.etcd.value.version : member.spec.version;
+  return pod.ready && !pod.deleting && (hasLeader !== false || compareVersions(version, READY_ONLY_WITH_QUORUM) >= 0);
 };
 
 /** Reasons that leave a member's data intact. Other failures may come from its volume, unless its settings are new. */
@@ -138,7 +158,7 @@ const SETTINGS_REASONS: readonly Reason[] = [
 
 /** The voters that only their settings or a refused Pod keep from starting, if quorum would return with them. */
 const heldBySettings = (s: ClusterState, voters: number): readonly Slot[] => {
-  const intact = s.occupied.filter((slot) => !hasLostData(slot) && isVoter(s, slot));
+  const intact = intactVoters(s);
   const held = intact.filter((slot) => {
     // The operator keeps trying to create a missing Pod.
     if (slot.pod === undefined) return findStartBlocker(s, slot) === undefined;
@@ -164,6 +184,25 @@ const copiedCluster = (s: ClusterState, confirmation: Confirmation): Step | unde
   return { do: 'AskHuman', reason: 'VolumeCopied', ...joinAdvice(cause, remedy) };
 };
 
+const describeUnknownVoter = ({ id, peerURLs }: EtcdMember): string =>
+  `${id} (${peerURLs.join(', ')}, without an EtcdMember)`;
+
+/**
+ * Only voters are named, including those of which nothing is left, so that the numbers add up.
+ * @param others the voters that the controller cannot query
+ */
+const describeVotes = (s: ClusterState, own: readonly string[], others: readonly string[]): string => {
+  const voters = own.length + others.length;
+  const responses = s.occupied.flatMap(({ member, pod }) =>
+    pod?.etcd.known === true ? [{ name: member.name, leaderId: pod.etcd.value.leaderId }] : [],
+  );
+  const missing = [...own.filter((name) => !responses.some((response) => response.name === name)), ...others];
+  const withLeader = responses.filter(({ leaderId }) => leaderId !== undefined).length;
+  return missing.length === 0
+    ? `all ${voters} voters respond, but only ${withLeader} have a leader`
+    : `${voters - missing.length} of ${voters} voters respond, ${majority(voters)} ${voters === 1 ? 'is' : 'are'} needed; missing: ${missing.join(', ')}`;
+};
+
 export const quorumLost: Rule<Unlisted> = {
   traits: ({ details }, s) => ({
     isOutage: true,
@@ -177,19 +216,9 @@ export const quorumLost: Rule<Unlisted> = {
     const duringTakeover = lostWithOldMembers(s);
     if (duringTakeover !== undefined) return duringTakeover;
     if (s.occupied.length === 0) return undefined;
-    const responding = s.occupied.filter(({ pod }) => pod?.etcd.known === true);
-    const withLeader = responding.filter(
-      ({ pod }) => pod?.etcd.known === true && pod.etcd.value.leaderId !== undefined,
-    );
     const old = s.quorum.status.takingOver?.oldMembers ?? [];
     const voterNames = s.quorum.status.voters ?? s.occupied.map(({ member }) => member.name);
-    const voters = voterNames.length + old.length;
-    // A ready Pod counts even if the controller cannot reach it, because then only the controller is cut off and the
-    // member can still vote. It also counts without a leader, because it had one seconds ago and can elect another.
-    const canVote = s.occupied.filter(
-      (slot) => withLeader.includes(slot) || (slot.pod?.ready === true && !slot.pod.deleting),
-    );
-    if (canVote.length >= majority(voters)) return undefined;
+    if (s.occupied.filter(canVote).length >= majority(voterNames.length + old.length)) return undefined;
     const refused = refusedToStart(s);
     if (refused !== undefined) return refused;
     const foreign = describeForeignObjects(s);
@@ -198,15 +227,10 @@ export const quorumLost: Rule<Unlisted> = {
     if (begin !== undefined) return begin;
     const copied = foreign === undefined ? copiedCluster(s, confirmation) : undefined;
     if (copied !== undefined) return copied;
-    // Only voters are named, including those of which nothing is left, so that the numbers add up.
-    const missing = [
-      ...voterNames.filter((name) => !responding.some(({ member }) => member.name === name)),
-      ...old.map(({ name }) => name),
-    ];
-    if (missing.length === 0) {
-      return wait('QuorumLost', `all ${voters} voters respond, but only ${withLeader.length} have a leader`, RETRY_MS);
-    }
-    const lost = `${voters - missing.length} of ${voters} voters respond, ${majority(voters)} ${voters === 1 ? 'is' : 'are'} needed; missing: ${missing.join(', ')}`;
+    const added = findUnconfirmedVoters(s);
+    const others = [...old.map(({ name }) => name), ...added.map(describeUnknownVoter)];
+    const voters = voterNames.length + others.length;
+    const lost = describeVotes(s, voterNames, others);
     if (confirmation.is === 'refused') {
       return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, confirmation.why) };
     }
@@ -221,12 +245,15 @@ export const quorumLost: Rule<Unlisted> = {
       return wait('QuorumLost', `${lost}; ${cure}`, RETRY_MS, { quorumMayReturn: true });
     }
     const advised = recoveryAdvice(s);
-    if (advised !== undefined && mayRegainQuorum(s, voters)) {
+    const isEarly = isRecent(s, voters);
+    // Whoever added a voter may be about to start it.
+    if (advised !== undefined && isEarly && intactVoters(s).length + added.length >= majority(voters)) {
       return wait('QuorumLost', [lost, ...describeRemainingData(s), QUORUM_MAY_RETURN].join('; '), RETRY_MS, {
         quorumMayReturn: true,
       });
     }
-    const { message, details } = joinAdvice(lost, advised);
+    const hasOffer = advised?.details !== undefined;
+    const { message, details } = joinAdvice(lost, advised, hasOffer || isEarly ? undefined : adviceWithoutSource(s));
     return wait('QuorumLost', message, RETRY_MS, details);
   },
 };

@@ -206,3 +206,10 @@ export const adviceWithoutSnapshot = (s: ClusterState): Advice =>
       `source: ${suggestLocation(s)}`,
     ),
   );
+
+/** For a cluster whose members may still have data, but neither an eligible survivor nor a known backup. */
+export const adviceWithoutSource = (s: ClusterState): Advice =>
+  joinAdvice(
+    describeUnusableSurvivor(s, 0n) ?? "recover only if the members' data is permanently lost",
+    adviceWithoutSnapshot(s),
+  );
