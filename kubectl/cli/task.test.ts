@@ -3,8 +3,9 @@ import { describe, it } from 'node:test';
 import { KubeError } from '../../runtime/ports/kube.ts';
 import type { TaskProgress, TaskStage } from '../advice/progress.ts';
 import { createFakeApi, runAs } from '../commands/user.fixture.ts';
+import { COMMANDS } from '../program.ts';
 import type { Command } from './command.ts';
-import { task } from './task.ts';
+import { TASK_CODES_TEXT, TIMEOUT_OPTION, task } from './task.ts';
 
 const commandWith = (begin: () => Promise<void>, polls: (TaskStage | Error)[]): Command => ({
   name: 'x',
@@ -30,6 +31,39 @@ describe('a request to the operator', () => {
     await assert.rejects(runAs(createFakeApi(), command, {}), {
       message: 'Nothing was changed. You lack permission to create etcdsnapshots in namespace a.',
     });
+  });
+
+  it('is not waited for beyond the timeout, also if the API server stays down', async () => {
+    const down = Array.from({ length: 100 }, () => new KubeError('Unavailable', 'no connection'));
+    for (const [options, polls, minutes] of [
+      [{}, [], 60],
+      [{ timeout: '20m' }, ['Running', ...down], 20],
+    ] as const) {
+      let waited = 0;
+      const user = {
+        now: () => waited * 60_000,
+        whileWaiting: async () => {
+          waited += 10;
+        },
+      };
+      const { code, output } = await runAs(
+        createFakeApi(),
+        commandWith(async () => {}, [...polls]),
+        { options },
+        user,
+      );
+      assert.deepEqual([code, waited], [1, minutes]);
+      assert.match(output, /Stopped waiting/);
+    }
+  });
+
+  it('has --timeout in every command', () => {
+    const tasks = COMMANDS.filter(({ helpFooter }) => helpFooter?.includes(TASK_CODES_TEXT));
+    assert.ok(tasks.length > 0);
+    assert.deepEqual(
+      tasks.filter(({ options }) => !options?.includes(TIMEOUT_OPTION)).map(({ name }) => name),
+      [],
+    );
   });
 
   it('is polled across an API server restart, and each state is printed once', async () => {

@@ -9,13 +9,26 @@ import type { ExitCode } from '../cluster/health.ts';
 import { type Page, sanitize, sanitizeExcept } from '../util/terminal.ts';
 import { type Command, type CommandArgs, type CommandContext, pollAgain, serializeReport } from './command.ts';
 import { CommandError } from './command-error.ts';
+import { durationFlag } from './duration.ts';
+
+const DEFAULT_TIMEOUT = '1h';
+
+export const TIMEOUT_OPTION = {
+  flags: '--timeout <time>',
+  description: `How long to wait for the operator (defaults to ${DEFAULT_TIMEOUT})`,
+};
+
+export const readTimeout = ({ options }: CommandArgs): number =>
+  durationFlag('--timeout', options.timeout, DEFAULT_TIMEOUT);
+
+export const TIMED_OUT = 'Stopped waiting after the --timeout. The operator continues the operation.';
 
 export const TASK_CODES_TEXT = `
-Ctrl-C only stops waiting: the operator continues the operation.
+Ctrl-C and --timeout only stop waiting: the operator continues the operation.
 
 Exit codes:
   0  The operation completed
-  1  The result is unknown, or the command was interrupted
+  1  The result is unknown, or the command was interrupted or timed out
   2  The operation was refused or failed
   4  Not started: confirm at the prompt or pass --yes`;
 
@@ -72,6 +85,25 @@ export const submitRequest = async (begin: () => Promise<unknown>): Promise<void
   }
 };
 
+/** Polls until the operation ends, the user interrupts, or the timeout has passed. Returns the last report. */
+const follow = async <R extends TaskProgress>(
+  ctx: CommandContext,
+  first: R,
+  poll: () => Promise<R>,
+  show: (report: R) => void,
+  timeoutMs: number,
+): Promise<R> => {
+  const until = ctx.now() + timeoutMs;
+  for (let found = first; ; found = await pollAgain(ctx, poll, found)) {
+    show(found);
+    if (found.stage !== 'Running' || ctx.signal.aborted) return found;
+    if (ctx.now() >= until) {
+      ctx.printError(TIMED_OUT);
+      return found;
+    }
+  }
+};
+
 export const task =
   <R extends TaskProgress>({ prepare, text }: Task<R>): Command['run'] =>
   async (ctx, args) => {
@@ -84,6 +116,7 @@ export const task =
       if (ctx.output !== 'text') ctx.print(await serializeReport(ctx.output, sanitizeExcept(report, 'manifest')));
       return STAGE_EXIT_CODES[report.stage];
     };
+    const timeoutMs = readTimeout(args);
     const startedAt = ctx.now();
     let prepared = await prepare(ctx, args, startedAt);
     let found = prepared.report;
@@ -111,11 +144,9 @@ export const task =
         found = await prepared.poll();
       }
     }
-    const poll = (): Promise<R> => prepared.poll();
-    for (;;) {
-      if (sentence(found) !== lastPrinted) printText(sentence(found));
-      lastPrinted = sentence(found);
-      if (found.stage !== 'Running' || ctx.signal.aborted) return await finish(found);
-      found = await pollAgain(ctx, poll, found);
-    }
+    const show = (report: R): void => {
+      if (sentence(report) !== lastPrinted) printText(sentence(report));
+      lastPrinted = sentence(report);
+    };
+    return await finish(await follow(ctx, found, () => prepared.poll(), show, timeoutMs));
   };

@@ -4,7 +4,7 @@ import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import type { Command } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readCluster } from '../../cli/read.ts';
-import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
+import { TASK_CODES_TEXT, TIMEOUT_OPTION, task } from '../../cli/task.ts';
 import { ifKnown } from '../../cluster/observed.ts';
 import { timestampedName } from '../snapshot/model.ts';
 import { type DefragTask, defragProgress, defragTask, newDefrag } from './model.ts';
@@ -20,7 +20,10 @@ export const defrag: Command = {
     description: 'Name of the EtcdDefrag to create (defaults to the cluster name and a timestamp)',
     names: 'new',
   },
-  options: [{ flags: '--all', description: 'Include members with less than 200Mi of reclaimable space' }],
+  options: [
+    { flags: '--all', description: 'Include members with less than 200Mi of reclaimable space' },
+    TIMEOUT_OPTION,
+  ],
   helpFooter: `
 A member does not serve clients while it is being defragmented, which takes a few
 seconds per gigabyte. A large member restarts first, so that its clients move to the

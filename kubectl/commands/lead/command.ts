@@ -1,7 +1,7 @@
 /** `kubectl etcd lead`: annotates an EtcdMember, so that the operator transfers leadership to it once that is safe. */
 
 import type { Command } from '../../cli/command.ts';
-import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
+import { TASK_CODES_TEXT, TIMEOUT_OPTION, task } from '../../cli/task.ts';
 import { annotateMember, readMember } from '../replace/command.ts';
 import { buildLeaderChange, hasLeadRequest, type LeaderChange } from './model.ts';
 
@@ -9,6 +9,7 @@ export const lead: Command = {
   name: 'lead',
   summary: 'Transfer leadership to a member',
   argument: { name: '<member>', description: 'Name of the EtcdMember, such as demo-1', names: 'members' },
+  options: [TIMEOUT_OPTION],
   helpFooter: `
 Not needed before a drain or restart, when the operator transfers leadership automatically.
 ${TASK_CODES_TEXT}`,

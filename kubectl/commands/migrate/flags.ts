@@ -2,7 +2,7 @@
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Command, CommandArgs } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
-import { parseDuration } from '../../cli/duration.ts';
+import { durationFlag } from '../../cli/duration.ts';
 import { SOURCES } from '../../migration/core/migration.ts';
 import type { Json } from '../../migration/core/objects.ts';
 import type { Request } from '../../migration/request.ts';
@@ -96,14 +96,6 @@ const parseSpec = (given: string = '{}'): Json => {
   );
 };
 
-const duration = (flag: string, given: unknown, otherwise: string): number => {
-  try {
-    return parseDuration(text(given) ?? otherwise);
-  } catch {
-    throw new CommandError(`${flag} must be a duration such as ${otherwise}.`);
-  }
-};
-
 const namespaceOf = (flag: string, given: unknown): string | undefined => {
   const namespace = /^([a-z\d-]+)\/[a-z\d.-]+$/.exec(text(given) ?? '')?.[1];
   expect(given === undefined || namespace !== undefined, `${flag} must name a Deployment as NAMESPACE/NAME.`);
@@ -151,9 +143,9 @@ export const parseRequest = ({ name, options }: CommandArgs): Request => {
     },
     timeouts: {
       answer: 120_000,
-      check: duration('--check-timeout', options.checkTimeout, '15s'),
-      snapshot: duration('--backup-timeout', options.backupTimeout, '30m'),
-      total: duration('--timeout', options.timeout, '1h'),
+      check: durationFlag('--check-timeout', options.checkTimeout, '15s'),
+      snapshot: durationFlag('--backup-timeout', options.backupTimeout, '30m'),
+      total: durationFlag('--timeout', options.timeout, '1h'),
     },
   };
 };

@@ -67,6 +67,9 @@ const run = async (harness: Harness, { answer, options = {}, leavesAt, atFirst }
       printed += `${text}\n`;
       if (leavesAt?.test(text)) ended.abort();
     },
+    printError: (text) => {
+      printed += `${text}\n`;
+    },
     ask: async () => await answer?.(harness),
     readFiles: () => assert.fail('no file is needed'),
     connect: async () => ({
@@ -174,6 +177,32 @@ describe('kubectl etcd recover', () => {
     assert.doesNotMatch(printed, /acceptDataLoss/);
     const { printed: later } = await run(harness, { answer: () => '' });
     assert.match(later, /they may still come back on their own.*3\. Only if/s);
+    harness.close();
+  });
+
+  it('waits for the offer after "etcdctl member add", and recovers', async () => {
+    const harness = createHarness();
+    harness.apply({ replicas: 1 });
+    await harness.settled();
+    await harness.put('canary', 'alive');
+    harness.etcd.addVoter(harness.kubelet.clientURL(harness.podOf(0).metadata.name), 'http://extra:2380');
+    await harness.advance(20_000);
+    const { code, printed } = await run(harness, { options: { yes: true, from: 'demo-0' }, leavesAt: /Stopped/ });
+    assert.equal(code, 0, printed);
+    assert.equal(await harness.read('canary'), 'alive');
+    harness.close();
+  });
+
+  it('stops waiting if no recovery is offered', async () => {
+    const harness = createHarness();
+    harness.apply({});
+    await harness.settled();
+    for (const node of ['node-1', 'node-2']) harness.kubelet.loseNode(node);
+    await harness.advance(30_000);
+    harness.crashFor(3_600_000);
+    const { code, printed } = await run(harness, { options: { yes: true } });
+    assert.match(printed, /Stopped waiting: there is no recovery to confirm yet/);
+    assert.notEqual(code, 0);
     harness.close();
   });
 

@@ -8,6 +8,7 @@ import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts'
 import { resources } from '../../../runtime/ports/kube.ts';
 import { type Command, type CommandArgs, type CommandContext, pollAgain, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
+import { readTimeout, TIMED_OUT, TIMEOUT_OPTION } from '../../cli/task.ts';
 import { isIncomplete, type RecoveryChoice, recoverySourceName } from '../../cluster/details.ts';
 import { EXIT_CODES } from '../../cluster/health.ts';
 import { sanitize } from '../../util/terminal.ts';
@@ -120,8 +121,33 @@ const fingerprint = (found: ClusterRecovery): string =>
   progressText(found) ??
   [found.stage, found.waitsFor?.reason, ...found.unheard, ...found.consents.map(({ line }) => line)].join();
 
+/** The operator offers a recovery within two minutes, unless something else has to be corrected first. */
+const OFFER_TIMEOUT_MS = 180_000;
+
+const NO_OFFER =
+  'Stopped waiting: there is no recovery to confirm yet. Follow the advice above, then run this command again.';
+
+/** The poller returns undefined once the user interrupts or the time is up. The time at a prompt does not count. */
+const createPoller = (ctx: CommandContext, args: CommandArgs) => {
+  const timeoutMs = readTimeout(args);
+  const offerTimeoutMs = args.options.timeout === undefined ? OFFER_TIMEOUT_MS : timeoutMs;
+  let waitedMs = 0;
+  return async (last: ClusterRecovery, decided: string | undefined): Promise<ClusterRecovery | undefined> => {
+    const awaitsOffer = decided === undefined && progressText(last) === undefined;
+    if (waitedMs >= (awaitsOffer ? offerTimeoutMs : timeoutMs)) {
+      ctx.printError(awaitsOffer ? NO_OFFER : TIMED_OUT);
+      return undefined;
+    }
+    const since = ctx.now();
+    const found = await pollAgain(ctx, () => readRecovery(ctx, args), last);
+    waitedMs += ctx.now() - since;
+    return ctx.signal.aborted ? undefined : found;
+  };
+};
+
 const runInteractive = async (ctx: CommandContext, args: CommandArgs): Promise<number> => {
   const mayWait = ctx.canPrompt || args.options.yes === true;
+  const poll = createPoller(ctx, args);
   let found = await readRecovery(ctx, args);
   let shown: string | undefined;
   /** The state that the user saw when deciding. */
@@ -139,8 +165,9 @@ const runInteractive = async (ctx: CommandContext, args: CommandArgs): Promise<n
       if (decision === 'leave') break;
       if (decision === 'follow') decided ??= current;
     }
-    found = await pollAgain(ctx, () => readRecovery(ctx, args), found);
-    if (ctx.signal.aborted) break;
+    const next = await poll(found, decided);
+    if (next === undefined) break;
+    found = next;
   }
   return EXIT_CODES[found.state];
 };
@@ -155,10 +182,12 @@ export const recover: Command = {
       flags: '--from <name>',
       description: 'Member, snapshot or "archive" to recover from (must be one that the operator offers)',
     },
+    TIMEOUT_OPTION,
   ],
   helpFooter: `
 Nothing is changed until you type the cluster ID or pass --yes.
-If you interrupt the command, the recovery continues. Run it again to resume.
+If you interrupt the command or it times out, the recovery continues. Run it again to resume.
+Without --timeout, it waits at most three minutes for the operator to offer a recovery.
 ${EXIT_CODES_TEXT}`,
   run: (ctx, args) =>
     ctx.output === 'text'

@@ -9,7 +9,7 @@ import { type Resource, resources, type Stored } from '../../../runtime/ports/ku
 import type { Command, CommandContext } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, type Reader, readAll, readCluster } from '../../cli/read.ts';
-import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
+import { TASK_CODES_TEXT, TIMEOUT_OPTION, task } from '../../cli/task.ts';
 import { adoptedMembers } from '../../cluster/adopted.ts';
 import type { ObservedCluster } from '../../cluster/observed.ts';
 import { colourize, type Page, wrap } from '../../util/terminal.ts';
@@ -73,7 +73,7 @@ export const replace: Command = {
   name: 'replace',
   summary: 'Replace a member with a new one on a new volume',
   argument: { name: '<member>', description: 'Name of the EtcdMember, such as demo-1', names: 'members' },
-  options: [{ flags: '--yes', description: 'Skip the confirmation prompt' }],
+  options: [{ flags: '--yes', description: 'Skip the confirmation prompt' }, TIMEOUT_OPTION],
   helpFooter: `
 If the member is serving, a stand-in joins before it leaves.
 Refuses to proceed if the remaining members could not maintain quorum.
@@ -107,6 +107,7 @@ export const retry: Command = {
   name: 'retry',
   summary: 'Retry a repair or a change that the operator has given up',
   argument: { name: '<member>', description: 'Name of the EtcdMember, such as demo-1', names: 'members' },
+  options: [TIMEOUT_OPTION],
   helpFooter: TASK_CODES_TEXT,
   run: task<MemberRetry>({
     prepare: async (ctx, { name = '' }) => {

@@ -10,7 +10,7 @@ import { CLUSTER_ID_OPTION, parseAtFlag, parseClusterIDFlag } from '../../cli/ar
 import type { Command, CommandArgs, Connection } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readAll, readCluster } from '../../cli/read.ts';
-import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
+import { TASK_CODES_TEXT, TIMEOUT_OPTION, task } from '../../cli/task.ts';
 import { execArgs } from '../../cli/temporary-pod.ts';
 import { memberPodCommand, selectEtcdctlTarget } from '../../cluster/etcdctl-pod.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
@@ -159,6 +159,7 @@ export const restore: Command = {
     },
     { flags: '--decrypt', description: 'Decrypt the file with the keys of spec.backup.destination' },
     { flags: '--no-decrypt', description: 'Read a part of an archive from before the destination was encrypted' },
+    TIMEOUT_OPTION,
     ...KEY_OPTIONS,
     ...STORE_LISTING_OPTIONS,
   ],

@@ -45,6 +45,17 @@ describe('kubectl etcd restore --prefix', () => {
     assert.match(output, /^create +\/a\/ ?\[2Jb\n.*2 keys created, 1 skipped for an expired lease/ms);
   });
 
+  it('gives up a preview that does not finish', async () => {
+    let now = Date.now();
+    const user = {
+      now: () => now,
+      whileWaiting: async () => {
+        now += 60_000;
+      },
+    };
+    await assert.rejects(run({ timeout: '2m' }, user), /The preview did not finish within the --timeout/);
+  });
+
   it('writes what it has previewed, and prints the undo', async () => {
     const { code, output, specs } = await run({ targetPrefix: '/look' }, { answer: () => 'demo' });
     assert.equal(code, 0);

@@ -7,7 +7,7 @@ import type { TaskProgress } from '../../advice/progress.ts';
 import { type CommandArgs, type CommandContext, pollAgain } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readAll, readCluster } from '../../cli/read.ts';
-import { type Prepared, submitRequest, task } from '../../cli/task.ts';
+import { type Prepared, readTimeout, submitRequest, task } from '../../cli/task.ts';
 import { isRevision, observedArchive } from '../../cluster/archive.ts';
 import { ifKnown } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
@@ -27,18 +27,25 @@ const readRestore = async (ctx: CommandContext, { metadata: { name = '' } }: Etc
 };
 
 /** Deletes the preview afterwards, also after an interruption. */
-const preview = async (ctx: CommandContext, request: EtcdRestore): Promise<ReturnType<typeof describeProgress>> => {
+const preview = async (
+  ctx: CommandContext,
+  request: EtcdRestore,
+  timeoutMs: number,
+): Promise<ReturnType<typeof describeProgress>> => {
   const connection = await ctx.connect();
   const { kube, namespace, kubectl, deadlineMs } = connection;
   await submitRequest(() => kube.create(kind, request, createReader(connection, ctx)));
   try {
     let found = request;
+    const until = ctx.now() + timeoutMs;
     for (let last = ''; ; found = await pollAgain(ctx, () => readRestore(ctx, request), found)) {
       if (ctx.signal.aborted) throw new CommandError('Interrupted. Nothing was changed.');
       const progress = describeProgress(found, false, kubectl);
       if (progress.stage !== 'Running') return progress;
       if (progress.says !== last) ctx.printError(sanitize(progress.says));
       last = progress.says;
+      if (ctx.now() >= until)
+        throw new CommandError('The preview did not finish within the --timeout. Nothing was changed.');
     }
   } finally {
     const name = request.metadata.name ?? '';
@@ -53,7 +60,7 @@ const prepare = async (
   name: string,
   selection: KeySelection,
   from: SourceRequest,
-  unchangedSince: string | undefined,
+  { unchangedSince, timeoutMs }: { readonly unchangedSince: string | undefined; readonly timeoutMs: number },
 ): Promise<Prepared<KeyRestore>> => {
   const connection = await ctx.connect();
   const { kube, namespace, kubectl } = connection;
@@ -85,7 +92,7 @@ const prepare = async (
     spec: { clusterRef: { name }, source, keys },
   });
   const { source } = selected;
-  const previewed = await preview(ctx, build('preview', source, selection));
+  const previewed = await preview(ctx, build('preview', source, selection), timeoutMs);
   const { keys } = previewed;
   if (previewed.stage !== 'Done' || keys === undefined) return end({ ...previewed, stage: 'Refused' });
   const says = previewSummary(name, keys);
@@ -126,6 +133,6 @@ export const restoreKeys = (
   const since = args.options.unchangedSince?.toString();
   if (since !== undefined && !isRevision(since)) throw new CommandError('--unchanged-since must be a revision.');
   // The preview holds after the prompt too, because keys that change meanwhile are left alone.
-  const prepared = prepare(ctx, name, selection, from, since);
+  const prepared = prepare(ctx, name, selection, from, { unchangedSince: since, timeoutMs: readTimeout(args) });
   return task<KeyRestore>({ prepare: () => prepared, text: keyRestoreText })(ctx, args);
 };

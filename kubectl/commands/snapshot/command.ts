@@ -5,7 +5,7 @@ import { type Resource, resources, type Stored } from '../../../runtime/ports/ku
 import { type Command, type CommandContext, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readAll, readCluster } from '../../cli/read.ts';
-import { TASK_CODES_TEXT, task } from '../../cli/task.ts';
+import { TASK_CODES_TEXT, TIMEOUT_OPTION, task } from '../../cli/task.ts';
 import { ifKnown } from '../../cluster/observed.ts';
 import {
   buildSnapshotList,
@@ -95,6 +95,7 @@ export const snapshotTakeCommand: Command = {
       description: 'Store the snapshot on this PersistentVolumeClaim instead of the spec.backup destination',
     },
     { flags: '--beside <snapshot>', description: 'Store the snapshot in the same destination as this EtcdSnapshot' },
+    TIMEOUT_OPTION,
   ],
   helpFooter: `
 If the cluster's backups are encrypted, so is the snapshot, also with --pvc or --beside.
@@ -150,6 +151,7 @@ export const snapshotProveCommand: Command = {
   name: 'snapshot prove',
   summary: 'Test a snapshot by restoring it into a temporary etcd',
   argument: { name: '<snapshot>', description: 'Name of the EtcdSnapshot', names: 'snapshots' },
+  options: [TIMEOUT_OPTION],
   helpFooter: `
 Running clusters are not affected. If a restore test of this snapshot is already
 in progress, the command only waits for it.
