@@ -5,6 +5,7 @@
  */
 
 import type { Container, PodSpec, PodTemplateSpec, SecurityContext } from 'kubernetes-types/core/v1.js';
+import { withDiskSpace } from './container-resources.ts';
 import { isForeignMember } from './foreign-member.ts';
 import type { EtcdMember, EtcdMemberSpec, EtcdMemberTemplate } from './generated/etcdmember.gen.ts';
 import type { EtcdQuorum } from './generated/etcdquorum.gen.ts';
@@ -222,6 +223,7 @@ const withDefaults = (container: Container): Container => ({
 export const helperPod = (source: HelperSource = NO_MEMBER, options: HelperPodOptions): Required<PodTemplateSpec> => {
   const { template, helperTemplate } = source;
   const { initContainers, containers, serviceAccountName } = options.spec;
+  const diskSize = options.spec.volumes?.find(({ emptyDir }) => emptyDir?.sizeLimit !== undefined)?.emptyDir?.sizeLimit;
   const labels = { ...options.labels, [LABELS.helper]: 'true' };
   const annotations = {
     ...inheritedAnnotations(template, serviceAccountName !== undefined),
@@ -245,7 +247,9 @@ export const helperPod = (source: HelperSource = NO_MEMBER, options: HelperPodOp
       ...sharedSpec(source, options),
       ...options.spec,
       ...omitUndefined({ initContainers: initContainers?.map(withDefaults) }),
-      containers: containers.map(withDefaults),
+      containers: containers.map((container, at) =>
+        withDefaults(withDiskSpace(container, at === 0 ? diskSize : undefined)),
+      ),
     },
   };
 };

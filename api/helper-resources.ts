@@ -3,10 +3,11 @@
  * a tight quota. Their limits follow the members', because a ResourceQuota or LimitRange may demand or cap them.
  */
 import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
+import { override } from './container-resources.ts';
 import type { HelperSource } from './helper-pod.ts';
 import { CONTAINER } from './names.ts';
 import { omitUndefined } from './util/omit-undefined.ts';
-import { compare, quantityToNumber } from './util/quantity.ts';
+import { quantityToNumber } from './util/quantity.ts';
 
 /** Raising one of these can stop backups or restores that work today. */
 const REQUESTS = {
@@ -34,21 +35,6 @@ const memberLimit = (source: HelperSource | undefined, name: 'cpu' | 'memory'): 
 const cpuLimit = (source: HelperSource | undefined, max = MAX_MILLICORES): { readonly cpu?: string } => {
   const millicores = Math.round(memberLimit(source, 'cpu') * 1_000);
   return millicores === 0 ? {} : { cpu: `${Math.min(max, millicores)}m` };
-};
-
-/** The API server rejects a request above its limit, so the value that is not in `fixed` is adjusted. */
-const override = (base: ResourceRequirements, fixed: ResourceRequirements = {}): ResourceRequirements => {
-  const requests = { ...base.requests, ...fixed.requests };
-  const limits = { ...base.limits, ...fixed.limits };
-  for (const [name, request] of Object.entries(requests)) {
-    const limit = limits[name];
-    if (limit === undefined || quantityToNumber(limit) === undefined || quantityToNumber(request) === undefined)
-      continue;
-    if (compare(request, limit) <= 0) continue;
-    if (fixed.limits?.[name] === undefined) limits[name] = request;
-    else requests[name] = limit;
-  }
-  return { requests, ...(Object.keys(limits).length === 0 ? {} : { limits }) };
 };
 
 /** For a container that runs the agent or etcdctl. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { CONTAINER } from '../../../api/names.ts';
+import { CONTAINER, DATA_VOLUME } from '../../../api/names.ts';
 import { DEFAULT_INSTALLATION } from '../store/installation.ts';
 import type { LocationOf } from '../store/location.ts';
 import { isAboveSeenRevisions, type Seeding, seedPod } from './seeding.ts';
@@ -32,7 +32,10 @@ const podFrom = (
       storage: { medium, retention: 'Delete' },
       template: {
         metadata: {},
-        spec: { containers: [{ name: CONTAINER, image, resources: { limits: { memory } } }] },
+        spec: {
+          containers: [{ name: CONTAINER, image, resources: { limits: { memory } } }],
+          ...(medium === 'Memory' ? { volumes: [{ name: DATA_VOLUME, emptyDir: { medium, sizeLimit: '1Gi' } }] } : {}),
+        },
       },
       ...(medium === 'Memory' ? {} : { volumeClaimTemplate: { metadata: {}, spec: {} } }),
     },
@@ -89,4 +92,11 @@ test('fetching from an archive may use as much memory as a member, and no less t
     podFrom(location, '', memory).all[0]?.resources?.limits?.memory;
   const archive = { ...bucket, archive: { latest: true } };
   assert.deepEqual([limit(bucket, '4Gi'), limit(archive, '4Gi'), limit(archive, '128Mi')], ['512Mi', '4Gi', '256Mi']);
+});
+
+test("a seed Pod requests disk space only if it works on the node's disk", () => {
+  const requested = (medium: '' | 'Memory') =>
+    podFrom(bucket, medium).all.flatMap(({ resources }) => resources?.requests?.['ephemeral-storage'] ?? []);
+  assert.deepEqual(requested('Memory'), ['3328Mi']);
+  assert.deepEqual(requested(''), []);
 });

@@ -5,6 +5,7 @@
  */
 
 import type { Container, Pod, ResourceRequirements, Volume, VolumeMount } from 'kubernetes-types/core/v1.js';
+import { withDiskSpace } from '../../../api/container-resources.ts';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { helperPod } from '../../../api/helper-pod.ts';
 import { foldResources, helperResources } from '../../../api/helper-resources.ts';
@@ -320,6 +321,14 @@ const buildRestoreCommand = (
 const storeIdentity = ({ source, spec }: Seeding): StoreIdentity =>
   source.from === 'snapshot' && usesStoreIdentity(spec) ? storeOf(source.location).access : {};
 
+/** The disk space in which an in-memory member's data is restored: up to three copies, and the write-ahead log. */
+const workSize = ({ template }: EtcdMemberSpec): string | undefined => {
+  const bytes = quantityToNumber(
+    template.spec.volumes?.find(({ name }) => name === DATA_VOLUME)?.emptyDir?.sizeLimit ?? '',
+  );
+  return bytes === undefined ? undefined : `${Math.ceil((3 * bytes) / 2 ** 20) + 256}Mi`;
+};
+
 export const seedPod = (of: Seeding): Pod => {
   const { spec, member, token, namespace, source } = of;
   const name = incarnationName(member, token);
@@ -356,7 +365,7 @@ export const seedPod = (of: Seeding): Pod => {
         ...seedSteps.volumes,
         // For an in-memory member this Pod is only a dry run, and the member's own Pod restores the data again.
         spec.volumeClaimTemplate === undefined
-          ? { name: DATA_VOLUME, emptyDir: {} }
+          ? { name: DATA_VOLUME, emptyDir: omitUndefined({ sizeLimit: workSize(spec) }) }
           : { name: DATA_VOLUME, persistentVolumeClaim: { claimName: name } },
       ],
     },
@@ -404,7 +413,7 @@ export const memoryFill = (
     steps: [
       ...fetched.steps,
       server('restore', buildRestoreCommand(of, MEMORY_WORK_DIR), [work]),
-      agent(PLACE_STEP, ['--work', MEMORY_WORK_DIR, '--to', to], [DATA, work]),
+      withDiskSpace(agent(PLACE_STEP, ['--work', MEMORY_WORK_DIR, '--to', to], [DATA, work]), workSize(spec)),
     ],
     volumes: [...fetched.volumes, { name: MEMORY_WORK_VOLUME, emptyDir: {} }],
   };

@@ -125,6 +125,19 @@ describe('the restore test Job', () => {
     assert.equal(volumeOf({ emptyDir: true }), 'emptyDir 1Gi');
   });
 
+  test("requests the space of an emptyDir, and nothing for a volume or beyond the spec's own value", () => {
+    const diskOf = (helperPods: NonNullable<EtcdMemberSpec['helperPods']>) => {
+      const { requests, limits } =
+        podOf({ member: memberWith({ helperPods }), sizeBytes: 3n << 30n })?.spec?.containers[0]?.resources ?? {};
+      return [requests?.['ephemeral-storage'], limits?.['ephemeral-storage']];
+    };
+    const proofVolume = { emptyDir: true };
+    assert.deepEqual(diskOf({ proofVolume }), ['7Gi', '7Gi']);
+    assert.deepEqual(diskOf({}), [undefined, undefined]);
+    assert.deepEqual(diskOf({ proofVolume, resources: { requests: { 'ephemeral-storage': '1Gi' } } }), ['1Gi', '7Gi']);
+    assert.deepEqual(diskOf({ proofVolume, resources: { limits: { 'ephemeral-storage': '2Gi' } } }), ['2Gi', '2Gi']);
+  });
+
   test('never puts the decrypted data on a volume that would be retained', () => {
     const storageClasses = [storageClass('fast', { reclaimPolicy: 'Retain' }), storageClass('scratch')];
     assert.equal(volumeOf({}, { storageClasses }), 'emptyDir 1Gi');

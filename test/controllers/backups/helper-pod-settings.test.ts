@@ -266,7 +266,7 @@ describe('the resources of helper Pods', () => {
         requests(pods.restore),
         requests(pods.etcdctl),
       ],
-      ['50m 128Mi', '50m 96Mi', '100m 128Mi', '50m 96Mi', '50m 64Mi', '10m 32Mi'],
+      ['50m 128Mi', '1Gi 50m 96Mi', '100m 128Mi', '50m 96Mi', '50m 64Mi', '10m 32Mi'],
     );
     const cpuLimits = [pods.snapshot, pods.restore].map(({ spec }) => spec?.containers[0]?.resources?.limits?.cpu);
     assert.deepEqual(cpuLimits, ['500m', '4000m']);
@@ -300,7 +300,9 @@ describe('the resources of helper Pods', () => {
     for (const [kind, pod] of all) {
       for (const { name, image, resources: has } of containersOf(pod)) {
         const etcd = kind === 'proof' ? { ...set, limits: { ...set.limits, memory: '4Gi' } } : own;
-        assert.deepEqual(has, image === 'agent:1' || kind === 'etcdctl' ? set : etcd, `${kind}/${name}`);
+        const disk = name === 'compare' ? { 'ephemeral-storage': '1Gi' } : {};
+        const agent = { requests: { ...set.requests, ...disk }, limits: { ...set.limits, ...disk } };
+        assert.deepEqual(has, image === 'agent:1' || kind === 'etcdctl' ? agent : etcd, `${kind}/${name}`);
       }
     }
   });
