@@ -170,6 +170,7 @@ const TRAITS = {
   NothingExposed: ['informational'],
   ClientsNotAuthenticated: ['informational'],
   PasswordEndsWithNewline: [],
+  PasswordHasStrayCharacters: [],
   PasswordsInPlaintext: [],
   PeersUnprotected: [],
   ServerCertificateIsRoot: [],

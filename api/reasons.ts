@@ -179,7 +179,9 @@ export const REASONS = {
   ClientsNotAuthenticated:
     'Clients need neither a certificate nor a password, so whoever can reach the members can read and change all data. Set spec.tls.managed or spec.auth to authenticate them.',
   PasswordEndsWithNewline:
-    'The root password in the Secret ends with a newline, which is part of the password, so clients that strip it cannot log in. Remove the newline from the Secret, and the operator changes the password.',
+    'A password in a Secret ends with a newline, which is part of the password, so clients that strip it cannot log in. Remove the newline from the Secret, and the operator changes the password.',
+  PasswordHasStrayCharacters:
+    'A password in a Secret has quotes, whitespace or a byte order mark around it, or is not UTF-8 text. It is used as it is. Write only the password to the Secret, and the operator changes it in etcd.',
   PasswordsInPlaintext:
     'Clients log in without TLS, as spec.auth.allowPlaintext permits, so anyone who can read the traffic learns their passwords. spec.tls.client ends that, but locks out every client that still uses http, so prepare them first.',
   PeersUnprotected:
@@ -298,7 +300,7 @@ export const REASONS = {
   MemoryLost:
     "The member's in-memory data was lost with its Pod. The operator replaces the member as soon as the others have quorum.",
   QuorumLost:
-    'Fewer than a majority of the voters are responding. Bring the others back if you can; the operator does not touch the data in the meantime.',
+    'Fewer than a majority of the voters can reach each other. Bring the others back if you can; the operator does not touch the data in the meantime.',
   Recovering:
     'The operator is recovering the cluster from the survivor or snapshot in the spec. Wait for this to finish.',
   RecoveryRefused:

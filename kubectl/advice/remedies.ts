@@ -598,6 +598,7 @@ const GROUPS = [
       'CaMismatch',
       'CaChangedAtOnce',
       'PasswordEndsWithNewline',
+      'PasswordHasStrayCharacters',
     ],
     suggest: showSecretRefs,
     page: ROTATION,

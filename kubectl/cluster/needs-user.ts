@@ -33,7 +33,7 @@ const CHECKS: Readonly<Record<ClusterConditionType, Check>> = {
   // Both are normal while members start or restart. Exposed reports them when it is clear that clients are affected.
   SecurityEnforced: {
     normal: 'True',
-    warnings: ['PasswordEndsWithNewline'],
+    warnings: ['PasswordEndsWithNewline', 'PasswordHasStrayCharacters'],
     harmless: ['AuthNotEnforced', 'TLSNotEnforced'],
   },
   ExternalServiceReady: { normal: 'True' },

@@ -10,3 +10,18 @@ export const unquotePassword = (text: string): string => (/^[\w+/=.-]+$/.test(un
 /** Without the surrounding whitespace and byte order mark. Windows PowerShell's `>` writes UTF-16. */
 export const decodePasted = (bytes: Buffer): string =>
   bytes.toString(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf16le' : 'utf8').trim();
+
+/** For an entry in PEM format. */
+export const decodePastedPem = (bytes: Buffer | undefined): string => {
+  const text = bytes === undefined ? '' : unquote(decodePasted(bytes)).trim();
+  return text === '' ? '' : `${text}\n`;
+};
+
+/** A password of etcd is used as it is, because stripping it would change the login of running clients. */
+export const describeStrayCharacters = (password: string): string | undefined => {
+  if (/[\0\ufffd]/.test(password)) return 'is not UTF-8 text';
+  if (password.startsWith('\ufeff')) return 'begins with a byte order mark';
+  if (/[\r\n]$/.test(password)) return 'ends with a newline';
+  if (password !== password.trim()) return 'begins or ends with whitespace';
+  return unquotePassword(password) === password ? undefined : 'is in quotes';
+};

@@ -10,6 +10,7 @@ import { plainText } from '../../api/util/plain-text.ts';
 import type { ObservedCA, ObservedLeaf, ObservedSecret } from '../core/cluster/trust.ts';
 import { MAX_CAS, MAX_TRUSTED } from '../core/cluster/trust-limits.ts';
 import { secretBytes } from '../ports/secrets.ts';
+import { decodePastedPem } from './pasted-credential.ts';
 import {
   LimitExceededError,
   normalizeCertificates,
@@ -182,8 +183,8 @@ const observeLeaf = (
 };
 
 const readParts = (secret: Secret, from: Secret): ObservedSecret => {
-  const [certificateText, keyText, caText] = KEYS.map(
-    (key) => secretBytes(key === 'ca.crt' ? from : secret, key)?.toString('latin1') ?? '',
+  const [certificateText, keyText, caText] = KEYS.map((key) =>
+    decodePastedPem(secretBytes(key === 'ca.crt' ? from : secret, key)),
   ) as [string, string, string];
   // During a CA rotation, the controller's own copy also contains the previous CAs.
   const times = from.type === IN_USE_TYPE ? MAX_TRUSTED / MAX_CAS : 1;
@@ -200,7 +201,9 @@ const readParts = (secret: Secret, from: Secret): ObservedSecret => {
     ...nothing,
     leaf: observeLeaf(leaf, intermediates, authorities, key),
     authorities: authorities.map(observeCA),
-    isNormalized: certificateText === normalizeCertificates(chain) && keyText === normalizePrivateKey(key, keyText),
+    isNormalized:
+      secretBytes(secret, 'tls.crt')?.toString() === normalizeCertificates(chain) &&
+      secretBytes(secret, 'tls.key')?.toString() === normalizePrivateKey(key, keyText),
   };
 };
 
@@ -233,7 +236,7 @@ export const readTlsSecret = (secret: Secret, authorities: Secret = secret): Obs
  * leaf.
  */
 export const normalizedKeyPair = (secret: Secret): Readonly<Record<'tls.crt' | 'tls.key', string>> => {
-  const text = (key: Key): string => secretBytes(secret, key)?.toString('latin1') ?? '';
+  const text = (key: Key): string => decodePastedPem(secretBytes(secret, key));
   return {
     'tls.crt': btoa(normalizeCertificates(parseCertificates(text('tls.crt'), MAX_CHAIN_LENGTH))),
     'tls.key': btoa(normalizePrivateKey(parsePrivateKey(text('tls.key')), text('tls.key'))),

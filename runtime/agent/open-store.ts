@@ -1,11 +1,12 @@
 /** Opens the store that an EtcdCluster or snapshot references, using the mounts and environment of the agent's Pod. */
 import { existsSync } from 'node:fs';
-import { access, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { AzureSecret } from '../adapters/azure/credentials.ts';
 import { createFileStore } from '../adapters/files/file-store.ts';
 import { badCredentials, NO_CREDENTIALS } from '../adapters/http-store/errors.ts';
+import { trustPastedCAs } from '../adapters/pasted-ca.ts';
 import { decodePasted, unquote, unquotePassword } from '../adapters/pasted-credential.ts';
 import type { S3Credentials } from '../adapters/s3/s3-store.ts';
 import { AZURE_KEY, AZURE_SAS_URL } from '../core/store/azure.ts';
@@ -92,7 +93,7 @@ export const openStore = async (
   const { caBundleSecretRef: ca, credentialsSecretRef: secret } = location;
   if (ca !== undefined) {
     // Node.js reads this file at startup, but does not fail if it is missing.
-    await access(STORE_CA).catch(() => {
+    await readFile(STORE_CA).then(trustPastedCAs, () => {
       const detail = `Secret ${ca.name} does not exist or has no key ca.crt`;
       throw new StoreError('Unreachable', `trust ${location.endpoint ?? 'the store'}`, detail);
     });

@@ -19,6 +19,7 @@ import { type SecretView, secretBytes } from '../../ports/secrets.ts';
 import type { ClusterName, QuorumConfig } from '../context.ts';
 import { issuedSecretNames } from './issued-secrets.ts';
 import type { ReadSecret } from './observed-certificates.ts';
+import { describePasswordWarning } from './password-warning.ts';
 
 type StoredPasswords = RootPasswords & { readonly unread?: string; readonly isTaken?: true };
 
@@ -113,7 +114,7 @@ const readPassword = (
     observed: {
       known: true,
       ...(length > MAX_NEW_PASSWORD_BYTES ? { tooLong } : {}),
-      ...(/[\r\n]$/.test(value) ? { endsWithNewline: true } : {}),
+      ...omitUndefined({ warning: describePasswordWarning(value, `the root password in Secret ${name}`) }),
     },
   };
 };

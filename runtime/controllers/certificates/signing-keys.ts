@@ -3,6 +3,7 @@
 import { createPrivateKey } from 'node:crypto';
 import { IN_USE_TYPE, inUseSecretName } from '../../../api/names.ts';
 import { withServedSettings } from '../../../api/served-settings.ts';
+import { decodePastedPem } from '../../adapters/pasted-credential.ts';
 import type { SecretReason } from '../../core/cluster/hold-reasons.ts';
 import type { ObservedQuorum, ObservedSigningKey, ObservedSigningKeys } from '../../core/cluster/observed.ts';
 import type { SigningKey } from '../../core/pods/signing-key.ts';
@@ -17,6 +18,8 @@ import { writeInUseSecret } from './in-use-secrets.ts';
 
 /** An RSA key of 16,384 bits is smaller. Parsing a larger file would only cost time. */
 const MAX_KEY_BYTES = 16_384;
+
+const PEM_BLOCK = /-----BEGIN ([^-]+)-----[\s\S]*?-----END \1-----/;
 
 const CURVES: Readonly<Record<string, string>> = { ES256: 'prime256v1', ES384: 'secp384r1', ES512: 'secp521r1' };
 
@@ -44,7 +47,7 @@ export const wantedSigningKeys = (
 export const describeUnusableKey = (file: Buffer, signMethod: string): string | undefined => {
   // Any bytes are a valid key for an HMAC.
   if (signMethod.startsWith('HS')) return undefined;
-  const [block = '', label] = /-----BEGIN ([^-]+)-----[\s\S]*?-----END \1-----/.exec(file.toString('latin1')) ?? [];
+  const [block = '', label] = PEM_BLOCK.exec(file.toString('latin1')) ?? [];
   if (label === undefined) return 'is not in PEM format';
   if (!label.endsWith('PRIVATE KEY')) return `begins with a PEM block of type ${label}, but etcd needs the private key`;
   try {
@@ -55,6 +58,12 @@ export const describeUnusableKey = (file: Buffer, signMethod: string): string | 
   } catch {
     return 'is encrypted or damaged';
   }
+};
+
+/** The file for etcd, which skips a PEM block that shares a line with anything else, such as a byte order mark. */
+export const toSigningKey = (entry: Buffer, signMethod: string): Buffer => {
+  const block = signMethod.startsWith('HS') ? undefined : PEM_BLOCK.exec(decodePastedPem(entry))?.[0];
+  return block === undefined ? entry : Buffer.from(`${block}\n`);
 };
 
 /** The key in the user's Secret, or why it is unusable. */
@@ -68,9 +77,10 @@ const readSource = (
   });
   if (view.is === 'unread') return problem('SecretUnread', view.why);
   if (view.is === 'absent') return problem('SecretMissing', 'it does not exist in this namespace');
-  const file = secretBytes(view.secret, key);
-  if (file === undefined) return problem('SecretIncomplete', `it has no ${key}`, 'secretRef.key');
-  if (file.length > MAX_KEY_BYTES) return problem('SecretTooLarge', `${key} exceeds ${MAX_KEY_BYTES} bytes`);
+  const entry = secretBytes(view.secret, key);
+  if (entry === undefined) return problem('SecretIncomplete', `it has no ${key}`, 'secretRef.key');
+  if (entry.length > MAX_KEY_BYTES) return problem('SecretTooLarge', `${key} exceeds ${MAX_KEY_BYTES} bytes`);
+  const file = toSigningKey(entry, signMethod);
   const why = describeUnusableKey(file, signMethod);
   return why === undefined ? file : problem('KeyMismatch', `${key} ${why}`, 'signMethod and the key');
 };

@@ -1,5 +1,6 @@
 /** Checks before a takeover whether new members would be able to connect to the old ones. */
 import { TLS_FILES } from '../../../api/names.ts';
+import { decodePastedPem } from '../../adapters/pasted-credential.ts';
 import { type Fact, known, knownOr, unknownFromError } from '../../core/cluster/fact.ts';
 import type { Observed, ObservedOldPeer } from '../../core/cluster/observed.ts';
 import { firstCertificateProblem } from '../../core/cluster/trust.ts';
@@ -24,9 +25,10 @@ const peerTls = (
     return undefined;
   const view = secrets.get(namespace, name);
   if (view?.is !== 'there') return undefined;
-  const [ca, certificate, key] = [TLS_FILES.ca, TLS_FILES.cert, TLS_FILES.key].map((file) =>
-    secretBytes(view.secret, file),
-  );
+  const [ca, certificate, key] = [TLS_FILES.ca, TLS_FILES.cert, TLS_FILES.key].map((file) => {
+    const bytes = secretBytes(view.secret, file);
+    return bytes && Buffer.from(decodePastedPem(bytes));
+  });
   return ca === undefined ? undefined : { ca, certificate, key };
 };
 

@@ -11,6 +11,7 @@ import { withTimeout } from '../../ports/clock.ts';
 import { EtcdError } from '../../ports/etcd.ts';
 import { isKubeError, isRejection, type KubeError, type Resource, resources } from '../../ports/kube.ts';
 import type { NamedSecrets } from '../../ports/secrets.ts';
+import { describePasswordWarning } from '../certificates/password-warning.ts';
 import { type Cache, type ClusterName, type ControllerContext, clusterKey, FIELD_MANAGER } from '../context.ts';
 import { patchStatus } from '../status-patch.ts';
 import { type AccountSession, syncAccount } from './accounts.ts';
@@ -122,6 +123,15 @@ export const applyPlan = async (
         { type: 'Normal', reason: 'PasswordChanged', message, action: 'Reconcile' },
       );
     }
+    const isNewPassword = steps.some((step) => step === 'AddUser' || step === 'SetPassword');
+    const warning = isNewPassword
+      ? describePasswordWarning(account?.credentials?.password ?? '', 'the password')
+      : undefined;
+    if (warning !== undefined)
+      ctx.recordEvent(
+        { kind: 'EtcdUser', ...owner, uid: observed.user.metadata.uid },
+        { type: 'Warning', ...warning, action: 'Reconcile' },
+      );
     return { report, failed: false };
   } catch (error) {
     if (!(error instanceof EtcdError)) throw error;

@@ -381,6 +381,11 @@ export type Timeouts = {
   readonly clientsMs?: number | undefined;
 };
 
+export type PasswordWarning = {
+  readonly reason: 'PasswordEndsWithNewline' | 'PasswordHasStrayCharacters';
+  readonly message: string;
+};
+
 /** How the controller authenticates to etcd. It does not contain the passwords themselves. */
 export type ObservedAuth = {
   /** Whether the Secret contains the root password, and if not, why. */
@@ -389,7 +394,7 @@ export type ObservedAuth = {
         readonly known: true;
         /** Why etcd would reject setting it. It may still be valid for authentication. */
         readonly tooLong?: string | undefined;
-        readonly endsWithNewline?: true;
+        readonly warning?: PasswordWarning;
       }
     | {
         readonly known: false;
@@ -617,6 +622,11 @@ export type Observed = {
   readonly auth?: ObservedAuth | undefined;
   /** etcd's member list, confirmed by a majority of the voters. Unknown without a quorum. */
   readonly membership: Fact<EtcdMembership>;
+  /**
+   * The member list of one member that has no leader, which may be out of date. It explains a quorum loss, and must not
+   * decide a change.
+   */
+  readonly unconfirmedMembers?: EtcdMembership['members'] | undefined;
   /** Only looked up if etcd lists such a member and no change to another member is in progress. */
   readonly unknownMembers?: readonly ObservedUnknownMember[] | undefined;
   /** The snapshots of this cluster's complete EtcdSnapshots. Only gathered when there is no quorum. */

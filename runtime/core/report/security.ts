@@ -28,14 +28,8 @@ export const authNotEnforced = ({ quorum, observed: { auth } }: ClusterState): C
     : undefined;
 };
 
-/** The newline is not stripped, because that would change the password of running clusters. */
 export const passwordWarning = ({ quorum, observed: { auth } }: ClusterState): Cause | undefined =>
-  quorum?.spec.auth?.enabled === true && auth?.password.known === true && auth.password.endsWithNewline === true
-    ? {
-        reason: 'PasswordEndsWithNewline',
-        message: `the root password in Secret ${quorum.spec.auth.rootCredentialsSecretName} ends with a newline, which is part of the password, so clients that strip it cannot log in: write the Secret without it, for example with printf instead of echo`,
-      }
-    : undefined;
+  quorum?.spec.auth?.enabled === true && auth?.password.known === true ? auth.password.warning : undefined;
 
 /** A Pod's TLS settings are fixed at creation, so new settings are enforced only after a rollout. */
 const tlsGap = (s: ClusterState): Cause | undefined => {

@@ -325,3 +325,11 @@ describe('a root password of more than 72 bytes', () => {
     assert.equal(harness.quorum?.status?.authEnabled, false);
   });
 });
+
+scenario('a root password in quotes is used as it is, with a warning', async (harness) => {
+  setRootPassword(harness, '"first"');
+  await bootstrapped(harness, { tls: fullTls, ...authOn });
+  assert.deepEqual(await accepts(harness, '"first"', 'first'), [true, false]);
+  const warning = harness.events.find(({ reason }) => reason === 'PasswordHasStrayCharacters');
+  assert.match(warning?.message ?? '', /in Secret root is in quotes/);
+});

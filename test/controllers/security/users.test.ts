@@ -170,6 +170,18 @@ describe('an EtcdUser', () => {
     );
   });
 
+  scenario('warns once of a referenced password that ends with a newline', async (harness) => {
+    putSecret(harness, 'shop/mine', 'chosen-1\n', { [LABELS.passwordFor]: 'app' });
+    editUser(harness, APP, { passwordSecretRef: { name: 'mine' } });
+    await harness.advance(5 * MINUTE);
+    assert.equal(checkPassword(authStore(harness), APP, 'chosen-1\n'), 'accepted');
+    const warnings = harness.events.filter(({ reason }) => reason === 'PasswordEndsWithNewline');
+    assert.deepEqual(
+      warnings.map(({ kind, type }) => `${kind} ${type}`),
+      ['EtcdUser Warning'],
+    );
+  });
+
   scenario('follows a referenced password, and keeps it while the reference is broken', async (harness) => {
     const labels = { [LABELS.passwordFor]: 'app' };
     editUser(harness, APP, { passwordSecretRef: { name: 'mine' } });
