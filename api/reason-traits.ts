@@ -171,6 +171,7 @@ const TRAITS = {
   NothingExposed: ['informational'],
   ClientsNotAuthenticated: ['informational'],
   PasswordEndsWithNewline: [],
+  PasswordHasStrayCharacters: [],
   PasswordsInPlaintext: [],
   PeersUnprotected: [],
   ServerCertificateIsRoot: [],

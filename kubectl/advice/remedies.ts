@@ -604,6 +604,7 @@ const GROUPS = [
       'CaMismatch',
       'CaChangedAtOnce',
       'PasswordEndsWithNewline',
+      'PasswordHasStrayCharacters',
     ],
     suggest: showSecretRefs,
     page: ROTATION,
