@@ -21,8 +21,7 @@ const QUEUED: Hold = {
   message: 'the members keep running with their old settings until the rollouts of other clusters have finished',
   recheckMs: 5_000,
   holdsBack: ['Rollout'],
-  // The progress deadline starts with the rollout itself.
-  isProgressing: false,
+  report: 'Queued',
 };
 
 const hasPermit = ({ metadata }: EtcdQuorum): boolean => metadata.labels?.[LABELS.rollingOut] !== undefined;

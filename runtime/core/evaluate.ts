@@ -5,7 +5,7 @@
 
 import { hasBeenFalseFor } from './cluster/conditions.ts';
 import type { ActiveHold, HeldBack, Hold, Work } from './cluster/hold.ts';
-import { holdsBackWork, isStartBlocker, NOTHING } from './cluster/hold.ts';
+import { HOLD_REPORTS, holdsBackWork, isStartBlocker, NOTHING } from './cluster/hold.ts';
 import type { Guard, Rule } from './cluster/rule.ts';
 import type { ClusterState } from './cluster/state.ts';
 import { isSuspended } from './cluster/state.ts';
@@ -91,7 +91,13 @@ const heldBackBy = (s: ClusterState, { rule: { holdsBack }, step }: Result): Hel
 const activate = (s: ClusterState, rule: PlannedRule, bare: Hold): ActiveHold => {
   const hold = { ...rule.traits?.(bare, s), ...bare };
   const needsUser = hold.do === 'AskHuman' || hold.needsUser === true;
-  return { ...hold, rule: rule.name, needsUser, holdsBack: heldBackBy(s, { rule, step: hold }) };
+  return {
+    ...hold,
+    ...(hold.report && HOLD_REPORTS[hold.report]),
+    rule: rule.name,
+    needsUser,
+    holdsBack: heldBackBy(s, { rule, step: hold }),
+  };
 };
 
 const refusalHold = (s: ClusterState, rule: PlannedRule, refusal: Refused): ActiveHold => {

@@ -266,14 +266,14 @@ const ORDER: Readonly<Record<string, Order>> = {
         },
       ),
   },
-  'stopWrongData, giveUpSettings': { free: 'each makes one call, and both finish within a second' },
-  'giveUpSettings, offerSettings': {
+  'stopWrongData, revertFailedChange': { free: 'each makes one call, and both finish within a second' },
+  'revertFailedChange, chooseCanaries': {
     both: () =>
       withPod(withChange(observed(...BOOTSTRAPPED, voter(0), unpullable(1), unpullable(2))), 1, {
         restartHash: 'older',
       }),
   },
-  'offerSettings, abandonSurge': { free: 'each makes one call, and both finish within a second' },
+  'chooseCanaries, abandonSurge': { free: 'each makes one call, and both finish within a second' },
   'abandonSurge, commitEntry': { free: 'each makes one call, and both finish within a second' },
   'commitEntry, continueChange': {
     both: () =>
@@ -301,7 +301,7 @@ const ORDER: Readonly<Record<string, Order>> = {
   },
   'searchNewerBackups, stopOlderData': { free: 'no member starts until both have nothing to do' },
   'stopOlderData, waitForPeerProtocol': { free: 'no member starts until both have nothing to do' },
-  'waitForPeerProtocol, remakeOutdatedPods': {
+  'waitForPeerProtocol, replaceOutdatedPods': {
     both: () => {
       const of = observed(
         'formed c1',
@@ -315,7 +315,7 @@ const ORDER: Readonly<Record<string, Order>> = {
       return { ...of, members };
     },
   },
-  'remakeOutdatedPods, recreatePods': { free: 'they act on different Pods, and both finish within a second' },
+  'replaceOutdatedPods, recreatePods': { free: 'they act on different Pods, and both finish within a second' },
   'recreatePods, lockConfig': { free: 'they act on different Pods, and both finish within a second' },
   'lockConfig, openToClients': { free: 'the second waits for a member whose configuration is locked' },
 

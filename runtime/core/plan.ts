@@ -4,8 +4,8 @@
  * hold instead, which skips only the later rules whose work it holds back (see cluster/hold.ts). The comment on each rule
  * explains its position, and `plan.order.test.ts` lists every pair of adjacent rules.
  *
- * Rules are pure functions of the observed state and call neither Kubernetes nor etcd. Their names are public, because
- * users see them in `status.decision.rule`.
+ * Rules are pure functions of the observed state and call neither Kubernetes nor etcd. Their names appear in
+ * `status.decision.rule`, for bug reports, and may change.
  */
 
 import type { MemberRequest } from '../../api/names.ts';
@@ -66,12 +66,12 @@ import { clearCorruptAlarm } from './repair/corrupt.ts';
 import { clearSpaceAlarm, spaceExhausted } from './repair/space.ts';
 import { prepareRestore, restoreInPlace } from './restore/in-place.ts';
 import { formFromSnapshot } from './restore/rules.ts';
-import { offerSettings } from './rollout/canary.ts';
+import { chooseCanaries } from './rollout/canary.ts';
 import { downgrade } from './rollout/downgrade.ts';
 import { checkImage, endImageChecks } from './rollout/image-check.ts';
 import { resizeInPlace } from './rollout/resize.ts';
-import { giveUpSettings } from './rollout/rollback.ts';
-import { remakeOutdatedPods, rollOut, waitForCanary, waitForMembers } from './rollout/rules.ts';
+import { revertFailedChange } from './rollout/rollback.ts';
+import { replaceOutdatedPods, rollOut, waitForCanary, waitForMembers } from './rollout/rules.ts';
 import { takeOver } from './takeover/begin.ts';
 import { removeOldMembers } from './takeover/remove-members.ts';
 import { isPaused } from './takeover/state/old-members.ts';
@@ -232,9 +232,9 @@ export const PHASES: readonly Phase[] = [
       holdsBack: (_, step) => (step.do === 'AskHuman' ? 'ForeignData' : ALL_BUT_RUNNING),
     },
     // abandonSurge would report a stand-in that cannot start as a lack of room, and keep the settings.
-    giveUpSettings: { ...giveUpSettings, work: 'Start', holdsBack: CHANGES },
+    revertFailedChange: { ...revertFailedChange, work: 'Start', holdsBack: CHANGES },
     // continueChange and recreatePods would start a member with the previous settings.
-    offerSettings: { ...offerSettings, work: 'Start', holdsBack: CHANGES },
+    chooseCanaries: { ...chooseCanaries, work: 'Start', holdsBack: CHANGES },
     // Tells continueChange to remove a stand-in that has no room or is no longer needed.
     abandonSurge,
     // continueChange may be waiting for a learner that only responds after this rule commits a Raft entry.
@@ -263,7 +263,7 @@ export const PHASES: readonly Phase[] = [
     // The rules below would start members that cannot reach each other.
     waitForPeerProtocol: { ...waitForPeerProtocol, holdsBack: 'MissingRecords' },
     // Members that cannot start need the corrected spec even when there is no quorum.
-    remakeOutdatedPods: { ...remakeOutdatedPods, work: 'Start' },
+    replaceOutdatedPods: { ...replaceOutdatedPods, work: 'Start' },
     // Must not depend on quorum, which cannot return until the Pods are recreated.
     recreatePods: { ...recreatePods, work: 'Start' },
     // openToClients only accepts members whose configuration is locked.

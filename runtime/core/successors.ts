@@ -213,8 +213,7 @@ const deferral = ({ observed, quorum }: ClusterState, member: string, { message 
   message: `${member} keeps running until a new Pod could start: ${message}`,
   recheckMs: DEFERRAL_RECHECK_MS,
   holdsBack: ['Rollout'],
-  rank: 'progress',
-  isUnapplied: true,
+  report: 'Unapplied',
   needsUser:
     quorum?.status.conditions?.some(({ reason }) => reason === 'DeadlineExceeded') === true &&
     hasBeenFalseFor(observed, 'Progressing', DEFERRAL_NEEDS_USER_MS),

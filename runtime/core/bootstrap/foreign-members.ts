@@ -103,7 +103,7 @@ export const waitForEtcdMembers = (s: ClusterState): Step => {
       : 'delete them unless their data is needed';
   const objects = describeObjects(s.observed.foreign.filter(isLeftover));
   const message = `${objects} may hold data of this cluster, but there is no EtcdMember for them; ${next}`;
-  return { ...wait('EtcdMemberMissing', message, RETRY_MS), rank: 'cause', needsUser: missing.length === 0 };
+  return { ...wait('EtcdMemberMissing', message, RETRY_MS), report: 'Cause', needsUser: missing.length === 0 };
 };
 
 export const foreignMembers: Rule = {

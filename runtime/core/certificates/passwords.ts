@@ -98,7 +98,7 @@ const holdNewCluster = (s: Recorded, auth: ObservedAuth): Step | undefined => {
  * be mistaken for quorum loss.
  */
 export const checkPassword: Rule<Recorded> = {
-  traits: () => ({ rank: 'cause' }),
+  traits: () => ({ report: 'Cause' }),
   whileSuspended: 'report',
   evaluate: (s) => {
     const { auth } = s.observed;

@@ -61,7 +61,7 @@ const holdForCertificates = (s: Recorded, unusable: readonly ObservedCertificate
   if (problem === undefined) return undefined;
   const hold = holdForSecret(s, problem);
   return needed === undefined
-    ? { ...hold, rank: 'progress', isUnapplied: true, holdsBack: NOTHING }
+    ? { ...hold, report: 'Unapplied', holdsBack: NOTHING }
     : { ...hold, holdsBack: 'Certificates' };
 };
 
@@ -71,7 +71,7 @@ const holdForCertificates = (s: Recorded, unusable: readonly ObservedCertificate
  */
 export const useCertificates: Rule<Recorded> = {
   whileSuspended: 'report',
-  traits: () => ({ rank: 'cause' }),
+  traits: () => ({ report: 'Cause' }),
   evaluate: (s) => {
     const { certificates } = s.observed;
     if (certificates === undefined || s.quorum.spec.replicas === 0) return undefined;

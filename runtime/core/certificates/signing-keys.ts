@@ -21,7 +21,7 @@ export const copySigningKeys: Rule<Recorded> = {
 
 export const checkSigningKey: Rule<Recorded> = {
   whileSuspended: 'report',
-  traits: () => ({ rank: 'progress', isUnapplied: true }),
+  traits: () => ({ report: 'Unapplied' }),
   evaluate: (s) => {
     const problem = s.observed.signingKeys?.keys.find(({ isInSpec }) => isInSpec)?.problem;
     return problem === undefined || s.quorum.spec.replicas === 0 ? undefined : holdForSecret(s, problem);

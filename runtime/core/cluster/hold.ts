@@ -81,24 +81,50 @@ export const holdsBackWork = (heldBack: HeldBack, work: Work): boolean =>
     ? work !== 'Upkeep' || !('allowsUpkeep' in START_BLOCKERS[heldBack])
     : heldBack.some((held) => held === work);
 
-/** What a hold means to the status. All are optional: by default, a hold is reported if nothing else explains more. */
-export type HoldTraits = {
-  /** Makes the cluster `Stalled` although the operator keeps trying. `AskHuman` always does. */
-  readonly needsUser?: boolean;
+/** How the status treats a hold. */
+type Reporting = {
   /**
    * - `cause` explains the members' problems, so it is reported instead of them.
    * - `progress` says more than the phase, so it is reported unless a member has a problem.
    * - `symptom` only repeats what the members' status says.
    */
   readonly rank?: 'cause' | 'progress' | 'symptom';
-  /** The members do not have what the spec asks for, although nothing about them shows it. */
-  readonly isUnapplied?: boolean;
+  /** The cluster is not `Ready`, although nothing about its members shows why. */
+  readonly isUnapplied?: true;
   /** The members have no quorum. */
-  readonly isOutage?: boolean;
+  readonly isOutage?: true;
   /** Makes a cluster `Degraded` that has no member yet to report the problem. */
-  readonly isFault?: boolean;
+  readonly isFault?: true;
   /** The value of `Progressing`, if it does not follow from whether the cluster matches its spec. */
   readonly isProgressing?: boolean;
+};
+
+/** The kinds of hold. A rule names one of these, and only the status needs to know what follows from it. */
+export const HOLD_REPORTS = {
+  Symptom: { rank: 'symptom' },
+  Progress: { rank: 'progress' },
+  Cause: { rank: 'cause' },
+  /** A part of the spec waits, while the members serve without it. */
+  Unapplied: { rank: 'progress', isUnapplied: true },
+  /** The quorum is lost, and the members may still return. */
+  Outage: { isOutage: true },
+  /** The quorum is lost, and a recovery is offered or under way. */
+  Recovery: { rank: 'cause', isOutage: true },
+  /** An attempt to start a new cluster has failed, and will be repeated. */
+  FailedStart: { rank: 'progress', isFault: true },
+  /** Something outside the operator keeps a new cluster from starting. */
+  BlockedStart: { rank: 'cause', isFault: true },
+  /** A change that the operator has begun by itself. */
+  Working: { isProgressing: true },
+  /** A change that waits for its turn, which does not count towards the progress deadline. */
+  Queued: { isProgressing: false },
+} as const satisfies Record<string, Reporting>;
+
+export type HoldTraits = {
+  /** By default, a hold is reported if nothing else explains more. */
+  readonly report?: keyof typeof HOLD_REPORTS;
+  /** Makes the cluster `Stalled` although the operator keeps trying. `AskHuman` always does. */
+  readonly needsUser?: boolean;
 };
 
 export type Hold = HoldTraits & {
@@ -116,13 +142,14 @@ export type Hold = HoldTraits & {
 };
 
 /** A hold as the planner returns it, completed with the defaults of its rule. */
-export type ActiveHold = Hold & {
-  readonly rule: string;
-  readonly needsUser: boolean;
-  readonly holdsBack: HeldBack;
-  /** The rule has a step, but the API server or etcd refuses it. */
-  readonly isRefusal?: true;
-};
+export type ActiveHold = Hold &
+  Reporting & {
+    readonly rule: string;
+    readonly needsUser: boolean;
+    readonly holdsBack: HeldBack;
+    /** The rule has a step, but the API server or etcd refuses it. */
+    readonly isRefusal?: true;
+  };
 
 export const wait = (reason: HoldReason, message: string, recheckMs?: number, details?: ConditionDetails): Hold => ({
   do: 'Wait',

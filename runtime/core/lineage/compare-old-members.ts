@@ -15,7 +15,7 @@ const VALID_MS = { start: 120_000, undecided: Number.POSITIVE_INFINITY };
 const IGNORE = 'set spec.backup.ifExists to Ignore';
 
 export const compareOldMembers: Guard<Recorded> = {
-  traits: ({ reason }) => ({ rank: 'cause', isFault: reason !== 'TakingOver' }),
+  traits: ({ reason }) => ({ report: reason === 'TakingOver' ? 'Cause' : 'BlockedStart' }),
   before: (s, step) => {
     // With a cluster ID or members of its own, the step only writes a lost record again.
     if (step.do !== 'BeginTakeover' || s.clusterID !== undefined || s.occupied.length > 0) return undefined;

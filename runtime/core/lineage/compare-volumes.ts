@@ -50,7 +50,7 @@ export const isCheckingVolumes = (s: ClusterState): boolean => {
 
 /** No member starts before the search has succeeded, because some clients connect to members by name. */
 export const searchNewerBackups: Rule<Bootstrapped> = {
-  traits: () => ({ rank: 'cause' }),
+  traits: () => ({ report: 'Cause' }),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const comparison = findComparison(s);
@@ -82,7 +82,7 @@ const findQuestion = (s: Bootstrapped): Question | undefined => {
  * stop until the user has decided, which includes asking for a restore in place or a recovery.
  */
 export const stopOlderData: Rule<Bootstrapped> = {
-  traits: () => ({ rank: 'cause' }),
+  traits: () => ({ report: 'Cause' }),
   whileSuspended: 'report',
   evaluate: (s) => {
     const question = findQuestion(s);
@@ -120,7 +120,7 @@ const decideAboutBackups = (s: Listed): Step => {
 };
 
 export const compareWithBackups: Rule<Listed> = {
-  traits: () => ({ rank: 'cause' }),
+  traits: () => ({ report: 'Cause' }),
   whileSuspended: 'report',
   evaluate: (s) => {
     const question = findQuestion(s);

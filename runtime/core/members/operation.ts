@@ -174,7 +174,7 @@ const continueLearner = (s: ClusterState, addition: Addition, entry: EtcdMember)
   if (mustDropLearner(s, addition, entry)) return { do: 'RemoveMember', target, memberID: entry.id };
   if (isRefused(slot)) return undefined;
   if (pod === undefined) return startLearner(s, addition);
-  // recreatePods and remakeOutdatedPods delete these Pods.
+  // recreatePods and replaceOutdatedPods delete these Pods.
   if (isTerminal(pod) || isStuck(slot)) return undefined;
   // etcd lists a member's name once it has joined. A member without a name may have the wrong member list in its
   // configuration (a stale one, or only itself after a full outage) and would never join with it, so it gets the

@@ -6,7 +6,7 @@ import type { Bootstrapped } from '../cluster/state.ts';
 
 /** Without quorum, later rules would take volumes that are still being filled for lost data. */
 export const waitForFiles: Rule<Bootstrapped> = {
-  traits: () => ({ rank: 'cause' }),
+  traits: () => ({ report: 'Cause' }),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const names = s.occupied.flatMap(({ pod }) => (pod?.awaitsFiles === true && !pod.deleting ? pod.name : []));

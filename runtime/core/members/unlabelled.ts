@@ -6,7 +6,7 @@ import { RETRY_MS, type Rule } from '../cluster/rule.ts';
 const patchOf = ({ name, uid, labels }: ObservedUnlabelled) => ({ name, uid, labels, annotations: {} });
 
 export const labelAgain: Rule = {
-  traits: () => ({ rank: 'progress' }),
+  traits: () => ({ report: 'Progress' }),
   whileSuspended: 'skip',
   evaluate: ({ observed: { unlabelled } }) => {
     if (unlabelled === undefined) return undefined;

@@ -62,7 +62,7 @@ const beginRecoveryStep = (s: Bootstrapped, confirmation: Extract<Confirmation, 
 
 /** Applies if no member has a Pod or volume with data any more. */
 export const dataLost: Rule<Unlisted> = {
-  traits: (hold) => (hold.do === 'AskHuman' ? { isOutage: true } : {}),
+  traits: (hold) => (hold.do === 'AskHuman' ? { report: 'Outage' } : {}),
   whileSuspended: postponeRecovery,
   evaluate: (s) => {
     if (s.slots.length === 0) return wait('Creating', 'waiting for Crossplane to create the EtcdMembers');
@@ -79,7 +79,8 @@ export const dataLost: Rule<Unlisted> = {
       ? 'the old members have no Pods. If their volumes are intact, recreate or scale up their StatefulSet instead of recovering'
       : 'no member has a Pod or volume with its data any more';
     const foreign = describeForeignObjects(s);
-    if (foreign !== undefined) return { ...wait('ForeignMembers', `${lost}, but ${foreign}`, RETRY_MS), rank: 'cause' };
+    if (foreign !== undefined)
+      return { ...wait('ForeignMembers', `${lost}, but ${foreign}`, RETRY_MS), report: 'Cause' };
     const confirmation = evaluateConfirmation(s);
     if (confirmation.is === 'refused') {
       return { do: 'AskHuman', reason: 'RecoveryRefused', ...joinAdvice(lost, confirmation.why) };
@@ -205,11 +206,10 @@ const describeVotes = (s: ClusterState, own: readonly string[], others: readonly
 
 export const quorumLost: Rule<Unlisted> = {
   traits: ({ details }, s) => ({
-    isOutage: true,
     // The operator waits for the members to return, but the recovery that it offers needs the user's confirmation.
     needsUser: details?.recoveryOptions !== undefined,
     // That the user can recover from a survivor or a snapshot matters more than why the members are down.
-    ...(recoveryAdvice(s) === undefined ? {} : { rank: 'cause' }),
+    report: recoveryAdvice(s) === undefined ? 'Outage' : 'Recovery',
   }),
   whileSuspended: postponeRecovery,
   evaluate: (s) => {
@@ -259,7 +259,7 @@ export const quorumLost: Rule<Unlisted> = {
 };
 
 export const waitForMemberList: Rule<Unlisted> = {
-  traits: () => ({ rank: 'symptom' }),
+  traits: () => ({ report: 'Symptom' }),
   whileSuspended: 'report',
   evaluate: ({ observed: { membership } }) =>
     wait('ClusterUnreachable', `the member list cannot be read: ${membership.why}`, STARTING_RECHECK_MS),

@@ -322,8 +322,7 @@ const startRecoveredMember = (s: ClusterState, recovery: Recovery): Step => {
 
 export const recoverQuorum: Rule<Bootstrapped> = {
   traits: ({ reason }) => ({
-    rank: 'cause',
-    isOutage: true,
+    report: 'Recovery',
     needsUser: reason === 'RecoveryBlocked' || hasTrait(reason, 'stallsBootstrap'),
   }),
   whileSuspended: 'skip',

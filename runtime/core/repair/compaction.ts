@@ -84,7 +84,7 @@ const compactBehindArchiver = (s: Listed, compaction: Compaction): Step | undefi
   if (!isArchiving(archive?.status, s.clusterID) || now - history.fullSince >= ARCHIVER_GRACE_MS)
     return compactUpTo(compaction, revision);
   const message = 'etcd rejects writes until old revisions are compacted, which waits for the archiver to store them';
-  return { ...wait('SpaceExhausted', message, RETRY_MS), holdsBack: ['Maintenance'], rank: 'cause' };
+  return { ...wait('SpaceExhausted', message, RETRY_MS), holdsBack: ['Maintenance'], report: 'Cause' };
 };
 
 export const compactHistory: Rule<Listed> = {

@@ -218,7 +218,7 @@ export const spaceExhausted: Rule<Listed> = {
     const canShrink = full.length > 0 && full.every((member) => isFragmented(member.space) || mayHaveHistory(member));
     if (snapshotting !== undefined && canShrink) {
       const message = `etcd rejects writes until its databases are defragmented, which has to wait for EtcdSnapshot ${snapshotting}. Delete that EtcdSnapshot to end the wait`;
-      return { ...wait('DefragWaiting', message, RETRY_MS), rank: 'cause' };
+      return { ...wait('DefragWaiting', message, RETRY_MS), report: 'Cause' };
     }
     const sizes = measure(s).map(
       ({ name, space: { inUse, size, quota } }) =>

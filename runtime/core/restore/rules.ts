@@ -187,10 +187,10 @@ const startRestoredMember = (s: Unbootstrapped, restore: Restore, location: Stor
 };
 
 /** A new cluster has no member yet that could report a problem of its restore. */
-export const initialRestoreTraits = ({ reason }: Hold): HoldTraits => ({
-  rank: reason === 'NodeLost' ? 'cause' : 'progress',
-  isFault: !hasTrait(reason, 'normalBeforeRestore'),
-});
+export const initialRestoreTraits = ({ reason }: Hold): HoldTraits => {
+  if (reason === 'NodeLost') return { report: 'BlockedStart' };
+  return { report: hasTrait(reason, 'normalBeforeRestore') ? 'Progress' : 'FailedStart' };
+};
 
 export const formFromSnapshot: Rule<Unbootstrapped> = {
   traits: initialRestoreTraits,

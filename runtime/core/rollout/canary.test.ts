@@ -5,7 +5,7 @@ import { observe, reconcile } from '../../../test/scenarios/simulate.ts';
 import { emptySimulation } from '../../../test/scenarios/simulation.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 import type { Step } from '../cluster/steps.ts';
-import { beforeUpdate, offerSettings } from './canary.ts';
+import { beforeUpdate, chooseCanaries } from './canary.ts';
 import {
   lastSlot,
   MEMORY,
@@ -96,7 +96,7 @@ const LONG_DOWN: Member = { is: 'silent', downFor: 60 };
 const EARLIER: Member = { is: 'crashing', runs: 'earlier' };
 const ofEarlier = (trial: object) => ({ ...trial, restartHash: 'earlier' });
 
-table('among members that are down, the canary', (s) => canariesOf(offerSettings.evaluate(s)), {
+table('among members that are down, the canary', (s) => canariesOf(chooseCanaries.evaluate(s)), {
   'is one that cannot start': [{ last: CRASHING }, 'demo-2 Failing'],
   'is recorded once': [{ last: CRASHING, trial: chosen('Failing') }, undefined],
   'is recorded anew if its failure lasts': [{ last: CRASHING, trial: chosen('Down') }, 'demo-2 Failing'],
@@ -162,7 +162,7 @@ const joining = (setup: Setup = {}, status: object = {}): Setup => ({
   ...setup,
 });
 
-table('a member that is being added', (s) => canariesOf(offerSettings.evaluate(s)), {
+table('a member that is being added', (s) => canariesOf(chooseCanaries.evaluate(s)), {
   'is the canary': [joining(), JOINS],
   'is not confused with another that has no Pod': [joining({ status: operation('AddMember', 'demo-4') }), undefined],
   'keeps the Pod that it has': [joining({ last: { ...LEARNER, is: 'creating' } }), undefined],

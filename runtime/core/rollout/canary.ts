@@ -64,7 +64,7 @@ export const beforeUpdate = (s: ClusterState, slot: Slot): Step | undefined => {
   // does not serve, and the state falls back to Canary.
   if (isPromoted ? rollout.trial.soak?.passed === true && s.occupied.length > 2 : !isUnderWay(rollout))
     return undefined;
-  // The canary for an in-memory member is its stand-in, which offerSettings chooses when it joins.
+  // The canary for an in-memory member is its stand-in, which chooseCanaries chooses when it joins.
   const hasStandIn = (slot.hasMemoryStorage || slot.wantsMemoryStorage) && canUseStandIn(s);
   if (hasStandIn || canaryState(rollout, slot) !== undefined) return undefined;
   const { name } = slot.member;
@@ -171,7 +171,7 @@ const chooseJoining: Choice = (s, rollout) => {
 };
 
 /** Chooses canaries among the members that no rollout restarts: those that are down, and those that are joining. */
-export const offerSettings: Rule<Bootstrapped> = {
+export const chooseCanaries: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { rollout } = s;

@@ -10,7 +10,7 @@ import { isHealthyVoter, type Listed } from '../cluster/state.ts';
 import { downgradeUnderWay, isPreparedFor, rolloutRefusal, runningVersions } from './restarts.ts';
 
 export const downgrade: Rule<Listed> = {
-  traits: () => ({ rank: 'progress' }),
+  traits: () => ({ report: 'Progress' }),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { quorum } = s;

@@ -106,7 +106,7 @@ const checkFirst = (s: Listed, rollout: Rollout, checks: Checks): Step | undefin
     ? wait('RollingOut', message, pollDelay(s, pending))
     : {
         ...wait('RollingOut', `${message} fails, and is tried again: ${failing.harm.reason}`, RETRY_MS),
-        rank: 'progress',
+        report: 'Progress',
       };
 };
 

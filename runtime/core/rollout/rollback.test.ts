@@ -1,5 +1,5 @@
 import type { Step } from '../cluster/steps.ts';
-import { giveUpSettings, tryAgain } from './rollback.ts';
+import { revertFailedChange, tryAgain } from './rollback.ts';
 import {
   failure,
   limits,
@@ -28,7 +28,7 @@ const unpullable = (age: number): Member => ({
 });
 const NEXT_IMAGE = { update: { etcd: { image: 'next' } } };
 
-table('the update revision is suspected', (s) => summarize(giveUpSettings.evaluate(s)), {
+table('the update revision is suspected', (s) => summarize(revertFailedChange.evaluate(s)), {
   'if a member crashes with it': [{ last: CRASHING }, SUSPECTS],
   'not if a member crashes without it': [{ last: { is: 'crashing' } }, undefined],
   'not if the member had crashed before': [
@@ -56,7 +56,7 @@ const SOAK = { soak: soakOf(2, 5) };
 const RESTARTED: Member = { container: { id: 'next' } };
 const CANNOT_START = labelled(EVICTED);
 
-table('new labels are suspected', (s) => summarize(giveUpSettings.evaluate(s)), {
+table('new labels are suspected', (s) => summarize(revertFailedChange.evaluate(s)), {
   'if the first Pod with them restarts': [newLabels(SOAK, { last: relabelled(RESTARTED) }), SUSPECTS],
   'not if that Pod is slow': [newLabels(SOAK, { last: relabelled(SLOW) }), undefined],
   'not if another Pod fails meanwhile': [newLabels(SOAK, { members: [{}, EVICTED, relabelled({})] }), undefined],
@@ -80,7 +80,7 @@ const BOTH = { withBothRevisions: true };
 const served = (seconds: number) => ({ trial: { soak: soakOf(2, seconds) } });
 const RETRY = { requests: ['retry' as const] };
 
-table('a comparison', (s) => summarize(giveUpSettings.evaluate(s)), {
+table('a comparison', (s) => summarize(revertFailedChange.evaluate(s)), {
   'waits until the member has the previous settings': [comparing('CrashLooping', { last: CRASHING }), WAITS],
   'waits even if it serves with the update meanwhile': [comparing('CrashLooping', { last: UPDATED }), WAITS],
   'waits until the member serves': [comparing('CrashLooping', { last: { is: 'creating' } }), WAITS],
@@ -108,7 +108,7 @@ table('a comparison', (s) => summarize(giveUpSettings.evaluate(s)), {
 
 const FAILED = { failure: failure('CrashLooping') };
 
-table('a change that has failed', (s) => summarize(giveUpSettings.evaluate(s)), {
+table('a change that has failed', (s) => summarize(revertFailedChange.evaluate(s)), {
   'is not judged again': [{ trial: FAILED, last: CRASHING }, undefined],
   'is retried on request': [{ trial: FAILED, last: { member: RETRY } }, /a retry was requested/],
   'is not retried for a request to a member that is down': [

@@ -128,7 +128,7 @@ const compare = (s: ClusterState, experiment: Experiment, suspicion: Suspicion):
   const hasServed = evidenceFor(reason).isLate ? soakEnd(trial, slot, s.observed) <= s.observed.now : slot.serving;
   if (isBack && hasServed && !same?.lingers) return conclude(experiment, suspicion);
   const waitsFor = `${member} failed with ${reason} after the change, which waits until that member is healthy with its previous settings: ${message}`;
-  return { ...wait('RollingOut', waitsFor, RETRY_MS), holdsBack: NOTHING, rank: 'progress', isUnapplied: true };
+  return { ...wait('RollingOut', waitsFor, RETRY_MS), holdsBack: NOTHING, report: 'Unapplied' };
 };
 
 /** Only `retry` on a serving member starts the change again. On a failed member, it resets the repair budget. */
@@ -143,7 +143,7 @@ const evaluateExperiment = (s: ClusterState, experiment: Experiment, harmsOf: (s
   return retryOnRequest(s, experiment) ?? (suspicion && compare(s, experiment, suspicion));
 };
 
-export const giveUpSettings: Rule<Bootstrapped> = {
+export const revertFailedChange: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { rollout, metadataChange: change } = s;

@@ -35,7 +35,7 @@ import { exceedsQuota, soaksUntil } from './state/rollout.ts';
 import { SOAK_MS, servedLongEnoughAt } from './state/soak.ts';
 
 /** Gives a stopped member the settings that it should have now, without waiting for the kubelet's back-off. */
-export const remakeOutdatedPods: Rule<Bootstrapped> = {
+export const replaceOutdatedPods: Rule<Bootstrapped> = {
   whileSuspended: 'skip',
   evaluate: deleteStoppedOutdatedPods,
 };
@@ -74,7 +74,7 @@ const holdForVersion = (s: Listed, { member, pod }: Slot): Step | undefined => {
   const runs = pod?.etcd.known === true ? pod.etcd.value.version : version;
   if (compareMinors(version, runs) < 0 && !isPreparedFor(s, version)) {
     const message = `etcd ${version} cannot start on the data of ${member.name} yet`;
-    return { ...wait('Downgrading', message, STARTING_RECHECK_MS), rank: 'progress' };
+    return { ...wait('Downgrading', message, STARTING_RECHECK_MS), report: 'Progress' };
   }
   return isMigrating(s, version)
     ? wait('RollingOut', `etcd has not finished the upgrade to ${minorOf(runs)} yet`, STARTING_RECHECK_MS)
@@ -165,7 +165,7 @@ export const rollOut: Rule<Listed> = {
 };
 
 export const waitForMembers: Rule<Listed> = {
-  traits: () => ({ rank: 'symptom' }),
+  traits: () => ({ report: 'Symptom' }),
   whileSuspended: 'report',
   evaluate: (s) => {
     const late = s.occupied.filter((slot) => !slot.serving);

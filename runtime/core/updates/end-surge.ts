@@ -58,7 +58,7 @@ const findLackOfRoom = (s: Listed, surge: Surge, hasStandIn: boolean): string | 
   const learner = unplacedLearner(s);
   if (learner === undefined) return undefined;
   const { pod, volume } = learner;
-  // It gets as long as any member, after which giveUpSettings has had its turn.
+  // It gets as long as any member, after which revertFailedChange has had its turn.
   if (pod?.node !== undefined) return isStuckInSetup(s, pod) ? (volume?.problem ?? 'its Pod did not start') : undefined;
   if (elapsedMs(s, operation) < (!hasStandIn && mayRemoveFirst(s, surge) ? FALLBACK_AFTER_MS : GIVE_UP_AFTER_MS))
     return undefined;

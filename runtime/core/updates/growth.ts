@@ -97,7 +97,7 @@ export const growStorage: Rule<Listed> = {
  * would start with the quota in the spec, which the data has outgrown.
  */
 export const rememberGrowth: Rule<Bootstrapped> = {
-  traits: () => ({ isProgressing: true }),
+  traits: () => ({ report: 'Working' }),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const { spec, status } = s.quorum;

@@ -89,7 +89,7 @@ const waitForSoak = ({ metadataChange: change, occupied, observed }: ClusterStat
   const until = change?.state === 'Soaking' ? pendingSoakEnd(change, occupied, observed) : undefined;
   if (until === undefined) return undefined;
   const message = `the first member with the new labels and annotations has to stay healthy for ${SOAK_MS / 1_000} seconds`;
-  return { ...wait('RollingOut', message, Math.min(until - observed.now, RETRY_MS)), isUnapplied: true };
+  return { ...wait('RollingOut', message, Math.min(until - observed.now, RETRY_MS)), report: 'Unapplied' };
 };
 
 /** No Pod restarts, so this rule does not wait for unhealthy members. */

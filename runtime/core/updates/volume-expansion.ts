@@ -72,7 +72,6 @@ export const expansionFailure = (s: ClusterState, slot: Slot): string | undefine
 };
 
 export const waitForVolumes: Rule<Listed> = {
-  traits: (hold) => ({ isProgressing: hold.do === 'Wait' }),
   whileSuspended: 'skip',
   evaluate: (s) => {
     const staying = s.occupied.filter((slot) => !needsNewVolume(s, slot));

@@ -49,7 +49,7 @@ const getsUpdate = (observed: Observed, rollout: Rollout, slots: readonly Revisi
   const { pod, incarnation, member } = slot;
   if (isBeingRestored(observed, rollout, slot) || isDownWithCurrent(observed, rollout, slot)) return true;
   // A running member gets the update revision so that rollOut sees it as outdated. This alone restarts nothing. One whose
-  // etcd is not running keeps its revision, because remakeOutdatedPods would replace its Pod at once.
+  // etcd is not running keeps its revision, because replaceOutdatedPods would replace its Pod at once.
   if (pod !== undefined) return pod.deleting || pod.container.state === 'running' || runsRevision(slot, member);
   return incarnation === undefined ? rollout.state === 'Promoted' : slot === nextToStart(rollout, slots);
 };
