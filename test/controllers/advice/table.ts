@@ -168,8 +168,7 @@ export const TABLE: Readonly<Record<Fix, Row>> = {
       reason: 'OutOfMemory',
       edit: memoryLimit('1Gi'),
     },
-    { ...HANGING, on: README, offers: ['bringNodeBack', 'raiseMemory', 'recover'] },
-    { ...HANGING, on: [...PASSWORDS, ...SINGLE], offers: ['bringNodeBack', 'raiseMemory'] },
+    { ...HANGING, on: [...README, ...PASSWORDS, ...SINGLE], offers: ['bringNodeBack', 'raiseMemory', 'recover'] },
   ],
   addMembers: [
     {
