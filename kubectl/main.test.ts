@@ -85,7 +85,7 @@ describe('kubectl-etcd', () => {
     assert.deepEqual([code, err], [3, '']);
     assert.deepEqual(
       out.split('\n').map((line) => line.split(' ')[0]),
-      ['CLUSTER', 'evil', 'stuck', 'good', ''],
+      ['CLUSTER', 'evil', 'stuck', 'good', '', 'At', ''],
     );
     // biome-ignore lint/suspicious/noControlCharactersInRegex: these must not be there.
     assert.doesNotMatch(out, /[\u0000-\u0009\u000b-\u001f\u007f-\u009f]/);

@@ -180,9 +180,11 @@ export const OPTIONS: Section<'options' | 'extraArgs'> = {
   extraArgs: [
     row('a flag with its dashes', { '--log-level': 'warn' }, refused),
     row('a flag from a benchmark', { 'unsafe-no-fsync': 'true' }, refused),
-    row('a feature gate of a later version', { 'feature-gates': 'PriorityRequest=true' }, rolledBack, {
-      causes: ['OptionsRefused'],
-    }),
+    row(
+      'a feature gate of a later version',
+      { 'feature-gates': 'PriorityRequest=true' },
+      intended('it takes effect with that version'),
+    ),
     row('a quota that the data does not fit', { 'quota-backend-bytes': '8192' }, heldBack, { names: 'quota' }),
   ],
 };

@@ -24,6 +24,9 @@ const IGNORED_KEYS = new Set([
   'lastTransitionTime',
   'message',
   'decision',
+  'database',
+  'recordedSpec',
+  'specChanges',
   'observedGeneration',
   'generation',
 ]);

@@ -17,7 +17,7 @@ import { runsRevision } from './state/revision.ts';
 import type { Rollout } from './state/rollout.ts';
 import { failureOf, isHalted, isUnderWay, soaksUntil } from './state/rollout.ts';
 import { isWatched, soakOf } from './state/soak.ts';
-import { metadataRecord } from './state/template-metadata.ts';
+import { type Metadata, metadataRecord } from './state/template-metadata.ts';
 
 type RecordField = 'servedSettings' | 'trial' | 'trialSettings' | 'metadataTrial' | 'pendingTLS' | 'memberGenerations';
 
@@ -61,14 +61,13 @@ const nextMetadata = (
   if (change === undefined) return { metadata: metadata ?? common, previousMetadata: undefined };
   if (change.state === 'Promoted') {
     const hasStarted = occupied.some((slot) => slot.serving && isCreatedWithUpdate(change, slot));
-    const before = equalJson(common, metadata) ? previousMetadata : metadata;
+    const { annotations } = (previousMetadata ?? metadata ?? {}) as Metadata;
+    const before = equalJson(common, metadata) ? previousMetadata : { ...metadata, annotations };
     return { metadata: common, previousMetadata: hasStarted ? undefined : before };
   }
   const { [LABELS.member]: _, ...labels } = change.current.spec.template.metadata.labels ?? {};
-  return {
-    metadata: { annotations: {}, ...change.current.spec.template.metadata, labels },
-    previousMetadata: undefined,
-  };
+  const current = { annotations: {}, ...change.current.spec.template.metadata, labels };
+  return { metadata: current, previousMetadata: equalJson(current, previousMetadata) ? undefined : previousMetadata };
 };
 
 /** Adds what changes without a new revision hash, as far as the members that have served show it to work. */

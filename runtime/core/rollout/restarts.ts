@@ -11,9 +11,10 @@ import { isFailing } from '../pods/crash-loop.ts';
 import { hasObsoleteGatewayCertificate } from '../pods/json-gateway.ts';
 import { desiredTrust } from '../pods/member-config.ts';
 import { needsRolloutToServe } from '../pods/outdated.ts';
+import { settingsFailure } from '../pods/settings-failure.ts';
 import { oldMemberStatuses } from '../takeover/state/old-members.ts';
 import { hasOutdatedAccess } from './enforcement.ts';
-import { needsPodWithPrevious } from './state/metadata-change.ts';
+import { needsPodWithPrevious, START_FAILURES } from './state/metadata-change.ts';
 import { isOutdated, runsRevision } from './state/revision.ts';
 import { failureOf, type Rollout, soaksUntil } from './state/rollout.ts';
 
@@ -116,9 +117,16 @@ const hangsWithOtherRevision = (s: ClusterState, slot: Slot): boolean => {
   );
 };
 
+/** A patch cannot take back what a webhook has added for the labels and annotations with which the Pod was created. */
+const wasCreatedWithOtherMetadata = (s: ClusterState, slot: Slot): boolean =>
+  s.metadataChange !== undefined &&
+  slot.pod?.wasRelabelled === true &&
+  START_FAILURES.includes(settingsFailure(s, slot)?.reason ?? '') &&
+  s.occupied.every((other) => other === slot || other.serving);
+
 /** Any other member that runs but is unresponsive is left alone, because the others may need its vote. */
 const isDownWithWrongSettings = (s: ClusterState, slot: Slot, { container }: ObservedPod): boolean => {
-  if (needsPodWithPrevious(s.metadataChange, slot)) return true;
+  if (needsPodWithPrevious(s.metadataChange, slot) || wasCreatedWithOtherMetadata(s, slot)) return true;
   // A Pod's CAs are immutable, so a member that crashes on one of them also needs a new Pod.
   const isWrong = isOutdated(slot) || (hasOutdatedTrust(s, slot) && isFailing(container));
   return isWrong && (container.state !== 'running' || hangsWithOtherRevision(s, slot));

@@ -53,7 +53,7 @@ export const failureOf = (pod: Pod): PodFailure | undefined => {
   if (image.startsWith(NOT_ETCD)) return { exit: { exitCode: 128, reason: 'StartError', terminationMessage: NO_ETCD } };
   if (fitsNoNode(pod)) return { unschedulable: true };
   if (memoryOfEtcd(pod) < 16 * MEBIBYTE) return OUT_OF_MEMORY;
-  if (/9999999999999h|PriorityRequest/.test(pod.metadata?.annotations?.[ANNOTATIONS.config] ?? ''))
+  if (/9999999999999h/.test(pod.metadata?.annotations?.[ANNOTATIONS.config] ?? ''))
     return { exit: { exitCode: 1, terminationMessage: '{"level":"warn","msg":"failed to verify flags"}' } };
   return pod.spec?.containers.some(({ name }) => name === 'agent') ? { sidecar: true } : undefined;
 };

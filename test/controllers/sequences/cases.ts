@@ -43,6 +43,11 @@ const KNOWN: Readonly<Record<string, Sequence>> = {
   ),
   'TLS for one member together with a bad limit': one(mistake(/AppArmor/, 25), ['tls', 0, 50], mistake(EVICTION, 42)),
   'a label together with scaling': three(['label', 0, 0], ['scale', 2, 0]),
+  'a Pod is lost with a bad annotation while a label is tried': three(
+    mistake(SIDECAR, 42),
+    ['label', 0, 2],
+    ['losePod', 0, 50],
+  ),
   'a restore together with a typo': three(['restore', 0, 0], mistake(CRASH, 0)),
   'an upgrade of one member together with a bad limit': one(mistake(EVICTION, 42), ['upgrade', 0, 42]),
   'a deleted member while its Pod is refused': three(mistake(/^tolerations/, 46), ['deleteObject', 199, 0]),

@@ -4,7 +4,7 @@
  */
 
 import { quotaOf } from '../../../../api/default-quota.ts';
-import type { Observed } from '../../cluster/observed.ts';
+import type { Observed, ObservedMember } from '../../cluster/observed.ts';
 import { type MetadataChange, previousMetadataOf, returnsToPrevious } from './metadata-change.ts';
 import type { RevisionSlot } from './revision.ts';
 import { runsRevision, withCurrentRevision } from './revision.ts';
@@ -79,12 +79,21 @@ const chooseRevision = (
   }
 };
 
-/** Labels and annotations are judged by themselves, so the update revision does not bring back those that have failed. */
-const withoutFailedMetadata = <S extends RevisionSlot>(slot: S, change: MetadataChange | undefined): S => {
-  if (change === undefined || !returnsToPrevious(change, slot)) return slot;
-  const { spec } = slot.member;
-  const template = { ...spec.template, metadata: previousMetadataOf(change, slot) };
-  return { ...slot, member: { ...slot.member, spec: { ...spec, template } } };
+/**
+ * Labels and annotations are judged by themselves. The update revision does not bring back those that have failed, and
+ * the current one has those that have passed.
+ */
+const assignMetadata = (
+  change: MetadataChange | undefined,
+  slot: RevisionSlot,
+  assigned: ObservedMember,
+): ObservedMember => {
+  if (change === undefined) return assigned;
+  const { spec } = assigned;
+  const passed = change.state === 'Promoted' ? slot.member.spec.template.metadata : spec.template.metadata;
+  const metadata =
+    assigned === slot.member && returnsToPrevious(change, slot) ? previousMetadataOf(change, slot) : passed;
+  return { ...assigned, spec: { ...spec, template: { ...spec.template, metadata } } } as ObservedMember;
 };
 
 /** Replaces the spec of each member whose next Pod gets the current revision. */
@@ -96,9 +105,9 @@ export const assignRevisions = <S extends RevisionSlot>(
 ): readonly S[] => {
   const served = observed.quorum?.status.servedSettings;
   if (served === undefined) return slots;
-  return slots.map((slot) =>
-    chooseRevision(observed, rollout, slots, slot) === 'current'
-      ? { ...slot, member: withCurrentRevision(observed, slot, served) }
-      : withoutFailedMetadata(slot, metadataChange),
-  );
+  return slots.map((slot) => {
+    const isCurrent = chooseRevision(observed, rollout, slots, slot) === 'current';
+    const assigned = isCurrent ? withCurrentRevision(observed, slot, served) : slot.member;
+    return { ...slot, member: assignMetadata(metadataChange, slot, assigned) };
+  });
 };

@@ -6,7 +6,7 @@
 import type { EtcdMemberSpec } from '../../../../api/generated/etcdmember.gen.ts';
 import { CLIENT_TLS_VOLUME, CONTAINER, PEER_TLS_VOLUME } from '../../../../api/names.ts';
 import { restartRelevantSpec } from '../../../../api/restart-part.ts';
-import { type ServedSettings, servedMetadata, withServedSettings } from '../../../../api/served-settings.ts';
+import { type ServedSettings, withServedSettings } from '../../../../api/served-settings.ts';
 import { equalJson } from '../../../../api/util/equal-json.ts';
 import { fingerprint } from '../../../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../../../api/util/omit-undefined.ts';
@@ -116,12 +116,14 @@ const toRevisionWith =
   };
 
 /**
- * Annotations may act only when a Pod is created. If the spec moves on before a Pod has started with them, they are as
- * untried as an interrupted revision, and are dropped likewise.
+ * Annotations may act only when a Pod is created. If the spec changes them again before a Pod has started with them, they
+ * are as untried as an interrupted revision, and are dropped likewise.
  */
 const toStartedAnnotations: Advance = (_, { previousMetadata, ...served }, slots) => {
+  const { annotations = {} } = (served.metadata ?? {}) as Metadata;
   const hasMovedOn = ({ member: { deleting, spec } }: RevisionSlot): boolean =>
-    !deleting && metadataRecord(servedMetadata(spec.template, served)) !== metadataRecord(spec.template.metadata);
+    !deleting &&
+    metadataRecord({ annotations }) !== metadataRecord({ annotations: spec.template.metadata.annotations });
   return previousMetadata !== undefined && slots.some(hasMovedOn)
     ? { ...served, metadata: { ...served.metadata, annotations: (previousMetadata as Metadata).annotations } }
     : undefined;
