@@ -1,5 +1,5 @@
 # Nightly snapshots, encrypted before they leave the Pod. Keep a copy of the key in backup-keys outside the cluster,
-# because the snapshots are unreadable without it. See docs/guides/backup.md.
+# because the snapshots are unreadable without it. See docs/guides/backup-encryption.md.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -1,6 +1,6 @@
-# TLS with your own certificates. docs/guides/tls.md lists the required names and shows how to create the Secrets with
-# openssl. Members start once all Secrets are valid; until then, the CertificatesValid condition shows what is missing
-# or wrong.
+# TLS with your own certificates. docs/guides/own-certificates.md lists the required names and shows how to create the
+# Secrets with openssl. Members start once all Secrets are valid; until then, the CertificatesValid condition shows what
+# is missing or wrong.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -2712,7 +2712,7 @@ spec:
                             Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all
                             current and future members. With operatorClientSecretRef, clients must present a certificate
                             signed by this ca.crt (see
-                            https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/tls.md#using-your-own-secrets).
+                            https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/own-certificates.md#using-your-own-secrets).
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                         operatorClientSecretRef:
@@ -2927,7 +2927,7 @@ spec:
                           description: >-
                             Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all
                             current and future members (see
-                            https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/tls.md#using-your-own-secrets).
+                            https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/own-certificates.md#using-your-own-secrets).
                           properties:
                             name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                         certManager:

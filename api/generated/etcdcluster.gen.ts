@@ -1597,7 +1597,7 @@ export interface EtcdClusterExternalService {
   externalTrafficPolicy?: EtcdClusterExternalServiceExternalTrafficPolicy;
 }
 /**
- * Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members. With operatorClientSecretRef, clients must present a certificate signed by this ca.crt (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/tls.md#using-your-own-secrets).
+ * Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members. With operatorClientSecretRef, clients must present a certificate signed by this ca.crt (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/own-certificates.md#using-your-own-secrets).
  */
 export interface EtcdClusterTlsClientServerSecretRef {
   /**
@@ -1729,7 +1729,7 @@ export interface EtcdClusterTlsClientCertManager {
  */
 export interface EtcdClusterTlsClient {
   /**
-   * Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members. With operatorClientSecretRef, clients must present a certificate signed by this ca.crt (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/tls.md#using-your-own-secrets).
+   * Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members. With operatorClientSecretRef, clients must present a certificate signed by this ca.crt (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/own-certificates.md#using-your-own-secrets).
    */
   serverSecretRef?: EtcdClusterTlsClientServerSecretRef;
   /**
@@ -1746,7 +1746,7 @@ export interface EtcdClusterTlsClient {
   certManager?: EtcdClusterTlsClientCertManager;
 }
 /**
- * Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/tls.md#using-your-own-secrets).
+ * Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/own-certificates.md#using-your-own-secrets).
  */
 export interface EtcdClusterTlsPeerSecretRef {
   /**
@@ -1814,7 +1814,7 @@ export interface EtcdClusterTlsPeerCertManager {
  */
 export interface EtcdClusterTlsPeer {
   /**
-   * Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/tls.md#using-your-own-secrets).
+   * Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/own-certificates.md#using-your-own-secrets).
    */
   secretRef?: EtcdClusterTlsPeerSecretRef;
   /**

@@ -1,5 +1,5 @@
 # Sets the requests of new member Pods of the EtcdCluster demo from their past usage. See
-# docs/guides/scaling-and-updates.md.
+# docs/guides/autoscalers.md.
 apiVersion: autoscaling.k8s.io/v1
 kind: VerticalPodAutoscaler
 metadata:

@@ -81,7 +81,6 @@ import {
 } from './security-actions.ts';
 
 const ARCHIVE = 'docs/runbooks/archive-unhealthy.md';
-const SCALING = 'docs/guides/scaling-and-updates.md';
 const DELETION = 'docs/guides/deletion.md';
 const DISASTER = 'docs/guides/disaster-recovery.md';
 const EXTERNAL = 'docs/guides/external-access.md';
@@ -89,11 +88,11 @@ const DATA = 'docs/runbooks/data-corruption.md';
 const PODS = 'docs/runbooks/pod-not-running.md';
 const POLICY = 'docs/guides/policies.md';
 const SPACE = 'docs/runbooks/database-full.md';
-const TLS = 'docs/guides/tls.md';
+const CERT_MANAGER = 'docs/guides/cert-manager.md';
 const QUORUM_LOSS = 'docs/runbooks/quorum-loss.md';
 const RESTORES = 'docs/guides/restore.md';
 const ROTATION = 'docs/guides/rotation.md';
-const SNAPSHOTS = 'docs/guides/backup.md';
+const SNAPSHOTS = 'docs/reference/snapshots.md';
 const RECOVERY_STUCK = 'docs/runbooks/recovery-stuck.md';
 const UNEXPECTED_MEMBERS = 'docs/runbooks/unexpected-members.md';
 const USERS = 'docs/guides/users.md';
@@ -179,7 +178,7 @@ const GROUPS = [
     ],
     suggest: watch,
   },
-  { reasons: ['ReplacementHeld'], suggest: watch, page: 'docs/guides/scaling-and-updates.md#replacing-a-member' },
+  { reasons: ['ReplacementHeld'], suggest: watch, page: 'docs/guides/replacing-members.md' },
   { reasons: ['Downgrading'], suggest: watch, page: `${UPGRADES}#how-a-downgrade-works` },
   { reasons: ['CaChanging'], suggest: watch, page: `${ROTATION}#rotating-a-ca` },
   {
@@ -249,7 +248,7 @@ const GROUPS = [
   },
 
   // The spec requests something that cannot be done.
-  { reasons: ['RolloutFailed'], suggest: correctChange, page: `${SCALING}#when-a-change-fails` },
+  { reasons: ['RolloutFailed'], suggest: correctChange, page: 'docs/guides/failed-changes.md' },
   {
     reasons: ['RolloutHeld'],
     suggest: patchSpec('addMembers', 'add members, so that a restart loses no data', { replicas: 3 }),
@@ -271,7 +270,7 @@ const GROUPS = [
     page: `${PODS}#the-etcd-version-is-older-than-the-data`,
   },
   { reasons: ['SnapshotTooNew'], suggest: editField('correctVersion', 'version') },
-  { reasons: ['StorageKept'], suggest: editField('correctField', 'spec.storage'), page: SCALING },
+  { reasons: ['StorageKept'], suggest: editField('correctField', 'spec.storage'), page: 'docs/guides/volumes.md' },
   {
     reasons: ['OptionsRefused'],
     suggest: editField('correctField', 'spec.options'),
@@ -286,17 +285,21 @@ const GROUPS = [
     ],
     page: DELETION,
   },
-  { reasons: ['NamesRefused', 'IssuerShared'], suggest: correctNamedField, page: TLS },
+  {
+    reasons: ['NamesRefused', 'IssuerShared'],
+    suggest: correctNamedField,
+    page: 'docs/reference/certificates.md#shared-clusterissuers',
+  },
   {
     reasons: ['TlsRemovalRefused'],
     suggest: editField('restoreTls', 'spec.tls as the members run it', 'make the edit that the message names, or set'),
-    page: `${TLS}#changing-tls-settings`,
+    page: 'docs/guides/changing-tls.md',
   },
-  { reasons: ['PeersUnprotected'], suggest: watch, page: `${TLS}#peer-tls` },
+  { reasons: ['PeersUnprotected'], suggest: watch, page: 'docs/reference/certificates.md#peer-tls' },
   {
     reasons: ['PasswordsInPlaintext'],
     suggest: encryptClients,
-    page: `${TLS}#passwords-without-tls`,
+    page: 'docs/guides/passwords-without-tls.md',
   },
   { reasons: ['ExternalServiceRefused', 'ExternalClientsNotAllowed'], suggest: correctNamedField, page: EXTERNAL },
   { reasons: ['ExternalServiceClosed'], suggest: watch, page: EXTERNAL },
@@ -350,7 +353,7 @@ const GROUPS = [
   {
     reasons: ['VolumeNotGrown'],
     suggest: combine(describeVolumes, listStorageClasses, revertExpansion),
-    page: `${SCALING}#expanding-volumes`,
+    page: 'docs/guides/volumes.md#expanding-volumes',
   },
   { reasons: ['ImagePullFailed'], suggest: combine(fixImage, describePod), page: `${PODS}#the-image-cannot-be-pulled` },
   {
@@ -422,7 +425,7 @@ const GROUPS = [
   {
     reasons: ['MemoryLow'],
     suggest: editField('raiseMemory', 'the memory in spec.resources', 'raise'),
-    page: `${SCALING}#changing-cpu-and-memory`,
+    page: 'docs/guides/updating.md#changing-cpu-and-memory',
   },
   { reasons: ['CrashLooping'], suggest: showEtcdLogs(' --previous'), page: PODS },
   { reasons: ['SpaceLow'], suggest: relieveLowSpace, page: `${SPACE}#diagnosis` },
@@ -590,9 +593,9 @@ const GROUPS = [
     page: ROTATION,
   },
   { reasons: ['SecretMissing'], suggest: combine(showSecretRefs, checkCertManager), page: ROTATION },
-  { reasons: ['ServerCertificateIsRoot'], suggest: showSecretRefs, page: TLS },
-  { reasons: ['CertificateNotIssued'], suggest: describeCertificates, page: TLS },
-  { reasons: ['CertManagerNotInstalled'], suggest: installCertManager, page: TLS },
+  { reasons: ['ServerCertificateIsRoot'], suggest: showSecretRefs, page: 'docs/guides/authentication.md' },
+  { reasons: ['CertificateNotIssued'], suggest: describeCertificates, page: CERT_MANAGER },
+  { reasons: ['CertManagerNotInstalled'], suggest: installCertManager, page: CERT_MANAGER },
   {
     reasons: [
       'CertificateUnreadable',

@@ -11,7 +11,7 @@ const instead = (text: string): CommandPolicy => ({ instead: (cluster) => text.r
 
 const AUTOMATIC = 'The operator does this automatically';
 const USE_SPEC_AUTH = instead(
-  'Authentication is configured in the EtcdCluster: set spec.auth.enabled (docs/guides/tls.md#password-authentication)',
+  'Authentication is configured in the EtcdCluster: set spec.auth.enabled (docs/guides/authentication.md)',
 );
 const USE_SPEC_VERSION = instead(
   'Set spec.version in the EtcdCluster, and the operator starts or cancels the downgrade (docs/guides/upgrading-etcd.md#roll-back)',

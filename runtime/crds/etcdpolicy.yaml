@@ -594,7 +594,7 @@ spec:
                             serverSecretRef:
                               type: object
                               required: [name]
-                              description: Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members. With operatorClientSecretRef, clients must present a certificate signed by this ca.crt (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/tls.md#using-your-own-secrets).
+                              description: Secret with the server certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members. With operatorClientSecretRef, clients must present a certificate signed by this ca.crt (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/own-certificates.md#using-your-own-secrets).
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                             operatorClientSecretRef:
@@ -674,7 +674,7 @@ spec:
                             secretRef:
                               type: object
                               required: [name]
-                              description: Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/tls.md#using-your-own-secrets).
+                              description: Secret with the peer certificate (tls.crt, tls.key and ca.crt). It must be valid for all current and future members (see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/own-certificates.md#using-your-own-secrets).
                               properties:
                                 name: {type: string, minLength: 1, maxLength: 253, description: Name of the Secret.}
                             certManager:

@@ -51,7 +51,7 @@ const STATES = {
   'has `spec.suspend` and no pending change': 'suspended',
   'serves, but needs your decision': 'rollout-held',
   'has a rejected spec': 'upgrade-refused',
-  'cannot run with a [bad commit](scaling-and-updates.md#when-a-change-fails)': 'rollout-failed',
+  'cannot run with a [bad commit](failed-changes.md)': 'rollout-failed',
   'has lost one of three nodes': 'node-lost',
   'has lost quorum, and offers a recovery': 'quorum-lost',
   'has no healthy backup': 'backup-failed',

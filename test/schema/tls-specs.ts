@@ -278,24 +278,23 @@ export const invalidTlsSpecs: [string, Spec, string, string][] = [
   ],
 ];
 
-const guide = readFileSync(join(import.meta.dirname, '../../docs/guides/tls.md'), 'utf8');
-
-/** `spec.tls` of the first manifest below a heading of the guide. */
-const tlsBelow = (heading: string): { client: Spec; peer: Spec } => {
+/** `spec.tls` of the first manifest below a heading of a guide. */
+const tlsBelow = (page: string, heading: string): { client: Spec; peer: Spec } => {
+  const guide = readFileSync(join(import.meta.dirname, '../..', page), 'utf8');
   const [, manifest = ''] = new RegExp(`^## ${heading}\n.*?\`\`\`yaml\n(.*?)\`\`\``, 'ms').exec(guide) ?? [];
   return parse(manifest).spec.tls;
 };
 
 const documented: Record<string, { client: Spec; peer: Spec }> = {
-  'own Secrets': tlsBelow('Using your own Secrets'),
-  'cert-manager': tlsBelow('Using cert-manager'),
+  'own Secrets': tlsBelow('docs/guides/own-certificates.md', 'Using your own Secrets'),
+  'cert-manager': tlsBelow('docs/guides/cert-manager.md', 'Using cert-manager'),
 };
 const sources = ['off', ...Object.keys(documented)];
 
-/** All combinations of the examples in docs/guides/tls.md. */
+/** All combinations of the examples in those guides. */
 const modes = sources.flatMap((client) =>
   sources.map((peer): [string, Spec] => [
-    `the examples of docs/guides/tls.md: ${client} for clients, ${peer} for members`,
+    `the examples of the guides: ${client} for clients, ${peer} for members`,
     {
       tls: {
         ...(documented[client] && { client: documented[client].client }),

@@ -56,7 +56,7 @@ export const withExpansionCheck = async (
       name === ''
         ? 'it has no StorageClass'
         : `its StorageClass ${name} ${found === undefined ? 'does not exist' : 'does not set allowVolumeExpansion'}`;
-    const message = `the volume of ${step.member} cannot be expanded, because ${cause}. See docs/guides/scaling-and-updates.md#expanding-volumes`;
+    const message = `the volume of ${step.member} cannot be expanded, because ${cause}. See docs/guides/volumes.md#expanding-volumes`;
     const stops = { reason: 'VolumeNotGrown' satisfies Reason, message };
     return { ...simulated, steps: simulated.steps.slice(0, at), stops };
   }

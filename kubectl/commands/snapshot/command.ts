@@ -130,7 +130,7 @@ ${TASK_CODES_TEXT}`,
         if (!observed.etcdCluster.known)
           throw new CommandError(`Cannot read spec.backup of ${cluster}: ${observed.etcdCluster.missing.why}.`);
         throw new CommandError(
-          `${cluster} has no spec.backup, so the snapshot has no destination. Specify a volume with --pvc or an existing EtcdSnapshot with --beside. See docs/guides/backup.md`,
+          `${cluster} has no spec.backup, so the snapshot has no destination. Specify a volume with --pvc or an existing EtcdSnapshot with --beside. See docs/guides/on-demand-snapshots.md`,
         );
       }
       return {

@@ -52,7 +52,7 @@ const snapshotRow = (snapshot: SnapshotInfo, now: number, isAll: boolean): Cell[
 const retentionLines = ({ snapshot, noncurrentBytes, unreadable, error }: RetentionNote): string[] =>
   [
     noncurrentBytes !== undefined &&
-      `${formatBytes(noncurrentBytes)} was deleted but not freed, because the bucket is versioned. It needs a lifecycle rule that expires noncurrent versions: docs/guides/backup.md#versioned-and-locked-buckets`,
+      `${formatBytes(noncurrentBytes)} was deleted but not freed, because the bucket is versioned. It needs a lifecycle rule that expires noncurrent versions: docs/reference/object-stores.md#versioned-and-locked-buckets`,
     unreadable !== undefined && `skipped snapshots whose manifest cannot be read: ${unreadable}`,
     error,
   ].flatMap((line) => (typeof line === 'string' ? [`Retention after ${snapshot}: ${line}`] : []));

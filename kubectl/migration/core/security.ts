@@ -68,7 +68,7 @@ export const planSecurity = (p: Planning, etcd: EtcdProcess, aenix: Live<'aenixC
     );
   else if (isPlaintext)
     p.refuseUnlessNamed(
-      'Clients log in without TLS, so the EtcdCluster gets auth.allowPlaintext and reports Exposed. To turn TLS on later, see docs/guides/tls.md#passwords-without-tls.',
+      'Clients log in without TLS, so the EtcdCluster gets auth.allowPlaintext and reports Exposed. To turn TLS on later, see docs/guides/passwords-without-tls.md.',
     );
   const jwt = hasAuth ? planJwt(p, etcd) : undefined;
   return {

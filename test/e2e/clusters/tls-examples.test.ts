@@ -170,7 +170,7 @@ describe('examples/ with TLS', () => {
   );
 
   variant(
-    'tls-own-secrets.yaml: the Secrets from the script in docs/guides/tls.md work, even if they are created after the EtcdCluster',
+    'tls-own-secrets.yaml: the Secrets from the script in docs/guides/own-certificates.md work, even if they are created after the EtcdCluster',
     inNamespace('tls-own', async (ns) => {
       await ns.kubectl(['apply', '-f', join(root, 'examples/tls-own-secrets.yaml')]);
       const waiting = await eventually('the EtcdCluster reports what it is waiting for', async () => {
@@ -180,7 +180,7 @@ describe('examples/ with TLS', () => {
       assert.equal(waiting.reason, 'SecretMissing');
       assert.deepEqual(await podsOf(ns, 'own'), []);
 
-      const script = (await readCodeBlock('tls.md', 'To create the Secrets with openssl', 'sh')).replace(
+      const script = (await readCodeBlock('own-certificates.md', 'To create the Secrets with openssl', 'sh')).replace(
         'namespace=default',
         `namespace=${ns.namespace}`,
       );
