@@ -1,6 +1,7 @@
 /** Scenarios in which a cluster without volumes finds its backups, and in which a cluster closes its archive. */
 import assert from 'node:assert/strict';
 import type { ArchiveStatus } from '../../../api/backup/archive.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { SearchReport } from '../../../runtime/core/lineage/search.ts';
 import { WRITE_BLOCK } from '../../../runtime/ports/etcd.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
@@ -56,7 +57,10 @@ const setArchive = (harness: Harness, change: Partial<ArchiveStatus> = {}): void
   assert.ok(schedule);
   const windows = [{ fromRevision: '1', toRevision: '2', from: ARCHIVED_UNTIL, to: ARCHIVED_UNTIL }];
   const archive = { uri: URI, clusterID: harness.quorum?.status?.clusterID, lagSeconds: 0, windows, ...change };
-  harness.store.put(resources.etcdsnapshotschedules, { ...schedule, status: { archive } } as never);
+  harness.store.put(resources.etcdsnapshotschedules, {
+    ...schedule,
+    status: { archive: omitUndefined(archive) },
+  } as never);
 };
 
 const archiving = async (harness: Harness, spec = {}): Promise<void> => {

@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { resources, type Stored } from '../../../runtime/ports/kube.ts';
+import { INSTANT_PLATFORM } from '../../fakes/fake-platform.ts';
 import { CLUSTER, createHarness, type Harness } from '../harness.ts';
 import type { Scenario } from '../scenario.ts';
 import { scenarios } from '../scenarios.ts';
@@ -61,6 +62,8 @@ describe('a planned change', () => {
       const { setup: before, run } = findScenario(name);
       const harness = createHarness();
       await before?.(harness);
+      // Members that start in no time would be back before the controller writes a status.
+      if (phase === 'Resuming') harness.slowDown({ ...INSTANT_PLATFORM, attachMs: 2_000 });
       const observed = watchStatus(harness);
       await run(harness);
       await harness.settled();
