@@ -1,6 +1,7 @@
 /** What people commit and what platforms do, as the steps of a sequence. Each takes a number that selects a variant. */
 
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
+import type { Patch } from '../../bad-commits/row.ts';
 import { createCa } from '../../e2e/own-secrets.ts';
 import type { Cluster } from '../bad-commits/cluster.ts';
 import { isHarmed, MIRROR } from '../bad-commits/platform.ts';
@@ -58,6 +59,12 @@ const COMMITS = {
   },
 } satisfies Record<string, Act>;
 
+/** Commits what the platform now demands. It stays in the manifest even if a mistake there gets this commit refused. */
+const adapt = (world: World, patch: Patch): void => {
+  world.manifest = patched(world.manifest, patch);
+  commit(world, world.manifest);
+};
+
 const EVENTS = {
   losePod: onPod(({ cluster }, pod) => cluster.harness.remove(resources.pods, pod)),
   evictPod: onPod(({ cluster }, pod) => cluster.harness.kubelet.evict(pod)),
@@ -89,11 +96,11 @@ const EVENTS = {
   },
   demandLimits: (world) => {
     world.cluster.platform.demandsMemoryLimits = true;
-    commit(world, patched(world.manifest, { resources: { limits: { memory: '1Gi' } } }));
+    adapt(world, { resources: { limits: { memory: '1Gi' } } });
   },
   removeImage: (world) => {
     world.cluster.platform.hasOnlyMirror = true;
-    commit(world, patched(world.manifest, { image: { repository: MIRROR } }));
+    adapt(world, { image: { repository: MIRROR } });
   },
 } satisfies Record<string, Act>;
 
