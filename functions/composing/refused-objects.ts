@@ -78,17 +78,20 @@ export const hasValuesOf = (observed: unknown, desired: unknown): boolean => {
   return Object.entries(desired).every(([key, value]) => hasValuesOf(asRecord(observed)[key], value));
 };
 
-/** The object as it is. Its `resourceVersion` and `uid` keep a stale copy from undoing a later write or deletion. */
+/**
+ * The object as it is. Its `resourceVersion` keeps a stale copy from undoing a later write. It must have no
+ * `uid`, which Crossplane would copy into `resourceRefs`, whose schema rejects that.
+ */
 export const unchanged = (desired: Resource, observed: object): Resource => {
   const { metadata, status: _, ...content } = asRecord(observed);
-  const { name, namespace, labels, annotations, resourceVersion, uid } = asRecord(metadata);
+  const { name, namespace, labels, annotations, resourceVersion } = asRecord(metadata);
   // The external Service must still be able to close.
   const { selector } = asRecord(asRecord(desired.resource).spec);
   return {
     ...desired,
     resource: {
       ...content,
-      metadata: omitUndefined({ name, namespace, labels, annotations, resourceVersion, uid }),
+      metadata: omitUndefined({ name, namespace, labels, annotations, resourceVersion }),
       ...(content.kind === 'Service' && { spec: { ...asRecord(content.spec), selector } }),
     },
   };

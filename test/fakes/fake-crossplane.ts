@@ -177,6 +177,8 @@ export const createFakeCrossplane = (
       store.delete(at, { uid: object.metadata.uid, propagationPolicy: 'Foreground' });
     }
 
+    if (wanted.some(({ object }) => object.metadata.uid !== undefined))
+      throw new Error('.spec.crossplane.resourceRefs[].uid: field not declared in schema');
     const nextRefs = wanted
       .map(
         ({ object }): Ref => ({
