@@ -25,6 +25,7 @@ import { needsReplacementToServe } from '../pods/outdated.ts';
 import { divergedVoters } from '../repair/corrupt.ts';
 import { damagedVoters } from '../repair/damaged-data.ts';
 import { votersOnLostNodes } from '../repair/lost-nodes.ts';
+import { wasCreatedWithOtherMetadata } from '../rollout/restarts.ts';
 import { waitForFirstSnapshot } from '../takeover/first-snapshot.ts';
 import { desiredSize } from '../takeover/state/old-members.ts';
 import { nextVolume } from './early-volume.ts';
@@ -64,7 +65,7 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
           ? { slot, why: 'its Pod is gone and its data was in memory', reason: 'MemoryLost', safe }
           : { slot, why: 'its volume is gone', reason: 'VolumeLost', safe },
       );
-    } else if (needsReplacementToServe(slot)) {
+    } else if (needsReplacementToServe(slot) || (slot.hasMemoryStorage && wasCreatedWithOtherMetadata(s, slot))) {
       lost.push({ slot, why: 'it keeps crashing with outdated settings', reason: 'ReplacementHeld', safe });
     } else if (member.deleting) {
       deleted.push({ slot, why: 'its EtcdMember was deleted', reason: 'ReplacementHeld', safe, isMove });

@@ -118,9 +118,9 @@ const hangsWithOtherRevision = (s: ClusterState, slot: Slot): boolean => {
 };
 
 /** A patch cannot take back what a webhook has added for the labels and annotations with which the Pod was created. */
-const wasCreatedWithOtherMetadata = (s: ClusterState, slot: Slot): boolean =>
+export const wasCreatedWithOtherMetadata = (s: ClusterState, slot: Slot): boolean =>
   s.metadataChange !== undefined &&
-  slot.pod?.wasRelabelled === true &&
+  (slot.pod?.wasRelabelled === true || isOutdated(slot)) &&
   START_FAILURES.includes(settingsFailure(s, slot)?.reason ?? '') &&
   s.occupied.every((other) => other === slot || other.serving);
 

@@ -48,6 +48,10 @@ const KNOWN: Readonly<Record<string, Sequence>> = {
     ['label', 0, 2],
     ['losePod', 0, 50],
   ),
+  'a bad annotation during an upgrade in memory': {
+    ...three(['upgrade', 0, 0], mistake(SIDECAR, 70)),
+    shape: { replicas: 5, isInMemory: true },
+  },
   'a restore together with a typo': three(['restore', 0, 0], mistake(CRASH, 0)),
   'an upgrade of one member together with a bad limit': one(mistake(EVICTION, 42), ['upgrade', 0, 42]),
   'a deleted member while its Pod is refused': three(mistake(/^tolerations/, 46), ['deleteObject', 199, 0]),
