@@ -16,6 +16,7 @@ import { SUSPENDED } from '../cluster/suspension.ts';
 import { expiredInUse } from '../cluster/trust.ts';
 import { allPods, isTerminal } from '../pods/member-predicates.ts';
 import { measureAdopted } from '../repair/space.ts';
+import { describeWrongVersion } from '../rollout/state/revision.ts';
 import { scaledUpWarning } from '../takeover/report.ts';
 import { hasOldMembers, isAdopted } from '../takeover/state/old-members.ts';
 import { expansionFailure } from '../updates/volume-expansion.ts';
@@ -23,7 +24,6 @@ import { failedChange, failingMembers } from './failed-settings.ts';
 import { mayGetNewNode } from './planned.ts';
 import { byUrgency, type Cause, findQuestion, type StatusInput, summarizeProblems } from './status-input.ts';
 import { evaluateProgress, type Progress } from './waiting.ts';
-import { wrongVersionWarning } from './wrong-version.ts';
 
 type State = StatusInput & Progress;
 
@@ -179,7 +179,7 @@ const clusterLevelRisk = ({ s, serving, voters }: StatusInput): Cause | undefine
       message: `PodDisruptionBudget ${second} selects the members too, and Kubernetes cannot evict a Pod that has two budgets: delete it or change its selector`,
     };
   }
-  const wrongVersion = wrongVersionWarning(s);
+  const [wrongVersion] = s.occupied.flatMap((slot) => (slot.serving ? (describeWrongVersion(slot) ?? []) : []));
   return wrongVersion === undefined ? undefined : { reason: 'VersionUnsupported', message: wrongVersion };
 };
 

@@ -58,6 +58,7 @@ const REPEATED: Evidence = { canCause: always, isEnough: always };
 const EVIDENCE: Partial<Record<HarmReason, Evidence>> = {
   Unschedulable: { canCause: changesScheduling, isEnough: always },
   ImagePullFailed: { canCause: changesPull, isEnough: always },
+  VersionUnsupported: { canCause: changes((spec) => etcdContainer(spec)?.image), isEnough: always },
   ContainerNotCreated: {
     canCause: changes(({ template }) => template),
     isEnough: (revisions) => changesVolumes(revisions) || lowersLimit('cpu', 'memory')(revisions),

@@ -8,7 +8,7 @@ import type { ClusterState, Slot } from '../cluster/state.ts';
 import { exitProblem } from '../pods/container-problems.ts';
 import { isTerminal, unreadySince } from '../pods/member-predicates.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
-import { etcdContainer } from './state/revision.ts';
+import { describeWrongVersion, etcdContainer } from './state/revision.ts';
 
 import { type Baseline, isWatched, SOAK_DEADLINE_MS, SOAK_MS, soakEnd, watchedSince } from './state/soak.ts';
 
@@ -98,9 +98,16 @@ const slow: Check = (s, slot, _, { problemsBefore }) => {
   return message === undefined ? undefined : { reason: 'MemberSlow', message, lingers: true };
 };
 
+/** The image check finds this too, but a member that is already joining does not wait for that. */
+const wrongVersion: Check = (_, slot) => {
+  const message = describeWrongVersion(slot);
+  return message === undefined ? undefined : { reason: 'VersionUnsupported', message };
+};
+
 const CHECKS: readonly Check[] = [
   evicted,
   cannotStart,
+  wrongVersion,
   restarted,
   neverBecomesReady,
   missesSoakDeadline,

@@ -108,12 +108,13 @@ export const isMigrating = (s: ClusterState, version: string): boolean =>
  */
 const hangsWithOtherRevision = (s: ClusterState, slot: Slot): boolean => {
   const current = s.quorum?.status.servedSettings;
+  const doOthersServe = s.occupied.every((other) => other === slot || other.serving);
   return (
-    current !== undefined &&
-    !runsRevision(slot, current) &&
+    // The record is lost if the EtcdQuorum is deleted during a rollout.
+    (current === undefined ? doOthersServe : !runsRevision(slot, current)) &&
     !slot.serving &&
     (slot.pod?.host?.is ?? 'ready') === 'ready' &&
-    (slot.pod?.etcd.known !== true || s.occupied.every((other) => other === slot || other.serving))
+    (slot.pod?.etcd.known !== true || doOthersServe)
   );
 };
 

@@ -52,6 +52,12 @@ const KNOWN: Readonly<Record<string, Sequence>> = {
     ...three(['upgrade', 0, 0], mistake(SIDECAR, 70)),
     shape: { replicas: 5, isInMemory: true },
   },
+  'a deleted EtcdQuorum while the canary never serves': three(mistake(/never serves/, 42), ['deleteObject', 0, 10]),
+  'the digest of another version while a stand-in joins with TLS': {
+    ...three(mistake(/never serves/, 50), ['tls', 0, 2], mistake(/digest of another version/, 38)),
+    shape: { replicas: 3, isInMemory: true },
+    version: '3.6.16',
+  },
   'a restore together with a typo': three(['restore', 0, 0], mistake(CRASH, 0)),
   'an upgrade of one member together with a bad limit': one(mistake(EVICTION, 42), ['upgrade', 0, 42]),
   'a deleted member while its Pod is refused': three(mistake(/^tolerations/, 46), ['deleteObject', 199, 0]),

@@ -71,3 +71,14 @@ export const isOutdated = ({ pod, member }: RevisionSlot): boolean =>
   !pod.deleting &&
   pod.templateHash !== member.templateHash &&
   pod.restartHash !== member.restartHash;
+
+/** A tag or digest can hide any version. Undefined unless the member runs another one than its Pod was created for. */
+export const describeWrongVersion = (slot: RevisionSlot): string | undefined => {
+  const { pod, member } = slot;
+  if (isOutdated(slot) || pod?.etcd.known !== true) return undefined;
+  // As in the image check, a build's own suffix does not count.
+  const [version = member.spec.version] = /^\d+\.\d+\.\d+/.exec(pod.etcd.value.version) ?? [];
+  return version === member.spec.version
+    ? undefined
+    : `${etcdContainer(member.spec)?.image} runs etcd ${version}, but spec.version is ${member.spec.version}; correct the image or the version`;
+};
