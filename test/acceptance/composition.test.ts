@@ -1,6 +1,7 @@
 /** The life of a team's App under the Composition in examples/platform, as docs/guides/compositions.md describes it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdClusterCondition } from '../../api/generated/etcdcluster.gen.ts';
 import { LABELS } from '../../api/names.ts';
 import { ensureBucket, readExample } from '../e2e/bucket.ts';
@@ -51,6 +52,12 @@ const READINESS = `{.spec.etcd.version} {.metadata.generation} {${READY}.status}
 
 const commitMissingVersion = async (ns: TestNamespace): Promise<void> => {
   const before = uidsOf(await podsOf(ns, NAME));
+  // Crossplane stamps a reconcile that is under way with the generation of an edit that arrives meanwhile.
+  await eventually('Crossplane is done with the App', async () => {
+    const written = await getApp(ns);
+    await pause(5_000);
+    assert.deepEqual(await getApp(ns), written);
+  });
   const watching = ns.kubectl(['get', APP, '--watch', '--request-timeout=20s', `--output=jsonpath=${READINESS}`]);
   await editEtcd(ns, { version: '3.6.99' });
   assert.doesNotMatch(await watching, /^3\.6\.99 (\d+) True \1$/m, 'the App was Ready for the bad commit');
