@@ -3640,7 +3640,6 @@ spec:
                   description: >-
                     The database of the member that is closest to its quota. It is updated at most once a minute, when
                     the size has changed by 1% of the quota or has doubled, and by at least 4 MiB.
-                  required: [sizeBytes, quotaBytes, used, time]
                   properties:
                     sizeBytes: {type: integer, format: int64, description: 'Size of the file, including free pages.'}
                     quotaBytes: {type: integer, format: int64, description: Size at which etcd rejects writes.}
@@ -3651,7 +3650,6 @@ spec:
                   description: The last 20 changes of the spec, newest last. kubectl etcd timeline shows them.
                   items:
                     type: object
-                    required: [generation, time, fields, outcome]
                     properties:
                       generation: {type: integer, format: int64, description: The metadata.generation after the change.}
                       time: {type: string, format: date-time, description: When the operator first saw the change.}
@@ -3661,7 +3659,6 @@ spec:
                         description: The first ten fields that it changed. Long values are cut off.
                         items:
                           type: object
-                          required: [field]
                           properties:
                             field: {type: string, description: 'Path of the field, such as spec.version.'}
                             from: {type: string, description: The old value. Unset if the field was added.}
@@ -3669,8 +3666,7 @@ spec:
                       moreFields: {type: integer, format: int32, description: Number of further fields that it changed.}
                       outcome:
                         type: string
-                        enum: [InProgress, Applied, Failed, Superseded]
-                        description: 'Failed: the cluster was Stalled. Superseded: the next change arrived first.'
+                        description: 'InProgress, Applied, Failed if the cluster was Stalled, or Superseded if the next change arrived first.'
                       reason: {type: string, description: The reason of Stalled if it has failed.}
                       endedAt: {type: string, format: date-time, description: When it got this outcome.}
                 recordedSpec:
@@ -3712,12 +3708,10 @@ spec:
                     remove them from the object.
                   items:
                     type: object
-                    required: [object, fields]
                     properties:
                       object: {type: string, description: 'The object, as Kind/name.'}
                       fields:
                         type: array
-                        maxItems: 16
                         description: Paths of the fields, and of lists that have additional items.
                         items: {type: string}
                 refusedObjects:

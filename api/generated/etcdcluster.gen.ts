@@ -154,10 +154,6 @@ export type EtcdClusterNetworkPolicyMetricNamespaceSelectorMatchExpressionOperat
  */
 export type EtcdClusterSlowMembers = 'Avoid' | 'Report' | 'Ignore';
 export type EtcdClusterCrossplaneCompositionUpdatePolicy = 'Automatic' | 'Manual';
-/**
- * Failed: the cluster was Stalled. Superseded: the next change arrived first.
- */
-export type EtcdClusterSpecChangeOutcome = 'InProgress' | 'Applied' | 'Failed' | 'Superseded';
 
 /**
  * EtcdCluster describes an etcd cluster. The operator creates, updates and deletes the members to match it.
@@ -2695,25 +2691,25 @@ export interface EtcdClusterDatabase {
   /**
    * Size of the file, including free pages.
    */
-  sizeBytes: number;
+  sizeBytes?: number;
   /**
    * Size at which etcd rejects writes.
    */
-  quotaBytes: number;
+  quotaBytes?: number;
   /**
    * The size as a share of the quota, such as 42%.
    */
-  used: string;
+  used?: string;
   /**
    * When these values were last updated.
    */
-  time: string;
+  time?: string;
 }
 export interface EtcdClusterSpecChangeField {
   /**
    * Path of the field, such as spec.version.
    */
-  field: string;
+  field?: string;
   /**
    * The old value. Unset if the field was added.
    */
@@ -2727,11 +2723,11 @@ export interface EtcdClusterSpecChange {
   /**
    * The metadata.generation after the change.
    */
-  generation: number;
+  generation?: number;
   /**
    * When the operator first saw the change.
    */
-  time: string;
+  time?: string;
   /**
    * The field manager that made it. Unset if it only removed fields.
    */
@@ -2739,15 +2735,15 @@ export interface EtcdClusterSpecChange {
   /**
    * The first ten fields that it changed. Long values are cut off.
    */
-  fields: EtcdClusterSpecChangeField[];
+  fields?: EtcdClusterSpecChangeField[];
   /**
    * Number of further fields that it changed.
    */
   moreFields?: number;
   /**
-   * Failed: the cluster was Stalled. Superseded: the next change arrived first.
+   * InProgress, Applied, Failed if the cluster was Stalled, or Superseded if the next change arrived first.
    */
-  outcome: EtcdClusterSpecChangeOutcome;
+  outcome?: string;
   /**
    * The reason of Stalled if it has failed.
    */
@@ -2792,11 +2788,11 @@ export interface EtcdClusterAddedField {
   /**
    * The object, as Kind/name.
    */
-  object: string;
+  object?: string;
   /**
    * Paths of the fields, and of lists that have additional items.
    */
-  fields: string[];
+  fields?: string[];
 }
 export interface EtcdClusterRefusedObject {
   /**

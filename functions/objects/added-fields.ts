@@ -29,7 +29,7 @@ const DEFAULTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ['spec.sessionAffinity', 'None'],
 ]);
 
-/** The limit of the schema. A ConfigMap can have any number of keys. */
+/** A ConfigMap can have any number of keys. */
 const MAX_FIELDS = 16;
 
 const addedPaths = (observed: unknown, desired: unknown, path: string): string[] => {

@@ -13,7 +13,7 @@ import type { RunFunctionRequest } from '../composing/protocol.ts';
 type SpecRecord = Pick<EtcdClusterStatus, 'specChanges' | 'recordedSpec'>;
 type SpecChange = NonNullable<SpecRecord['specChanges']>[number];
 
-export type Outcome = Pick<SpecChange, 'outcome' | 'reason'>;
+export type Outcome = { readonly outcome: 'InProgress' | 'Applied' | 'Failed'; readonly reason?: string };
 
 const MAX_CHANGES = 20;
 const MAX_FIELDS = 10;

@@ -1,5 +1,5 @@
 /** Answers which clusters are unprotected, out of date or about to fill up, in the same words for `status` and the web UI. */
-import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdCluster, EtcdClusterStatus } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshotSchedule } from '../../api/generated/etcdsnapshotschedule.gen.ts';
 import { compareVersions } from '../../api/upgrade-path.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
@@ -9,7 +9,7 @@ export type Risk = 'NearlyFull' | 'NoBackup' | 'Exposed' | 'OldVersion';
 
 /** What is not known is absent, and is no risk. */
 export type Protection = {
-  readonly database?: { readonly sizeBytes: number; readonly quotaBytes: number; readonly used: string };
+  readonly database?: NonNullable<EtcdClusterStatus['database']>;
   readonly hasBackupSchedule?: boolean;
   /** The time as of which the newest snapshot or archive has the data. */
   readonly lastBackupTime?: string;
@@ -47,7 +47,7 @@ export const assessFleet = (
     const exposed = conditions?.find(({ type }) => type === 'Exposed')?.status;
     const [lowest = newest] = versionsOf(cluster);
     const found: Readonly<Record<Risk, boolean>> = {
-      NearlyFull: database !== undefined && database.sizeBytes >= NEARLY_FULL * database.quotaBytes,
+      NearlyFull: Number(database?.sizeBytes) >= NEARLY_FULL * Number(database?.quotaBytes),
       NoBackup: hasBackupSchedule !== undefined && lastBackupTime === undefined,
       Exposed: exposed === 'True',
       OldVersion: lowest !== newest,

@@ -101,12 +101,14 @@ describe('the XRD', () => {
 
   it('has exactly the status fields that the functions write', () => {
     assert.deepEqual(Object.keys(etcdCluster.schema.properties?.status?.properties ?? {}).sort(), [
+      'addedFields',
       'authEnabled',
       'backups',
       'caChange',
       'certificatesExpireAt',
       'clusterID',
       'connection',
+      'database',
       'external',
       'growth',
       'lastHandledReconcileAt',
@@ -121,9 +123,11 @@ describe('the XRD', () => {
       'phase',
       'policy',
       'readyMembers',
+      'recordedSpec',
       'refusedObjects',
       'selector',
       'smallestVolumeSize',
+      'specChanges',
       'stalledBy',
       'takenNames',
       'version',

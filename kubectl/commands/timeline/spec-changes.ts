@@ -21,25 +21,26 @@ export const toolName = (manager: string): string => {
   return match === undefined ? manager : manager.replace(...match);
 };
 
-const describeField = ({ field, from, to }: SpecChange['fields'][number]): string => {
+const describeField = ({ field, from, to }: NonNullable<SpecChange['fields']>[number]): string => {
   if (from === undefined) return `${field} set to ${to}`;
   return to === undefined ? `${field} removed (was ${from})` : `${field} from ${from} to ${to}`;
 };
 
-const OUTCOMES: Readonly<Record<SpecChange['outcome'], string>> = {
+const OUTCOMES: Readonly<Record<string, string>> = {
   InProgress: 'in progress',
   Applied: 'took effect',
   Failed: 'failed',
   Superseded: 'the next change arrived before it had ended',
 };
 
-export const specChangeEntry = ({ time, endedAt, manager, fields, moreFields, outcome, reason }: SpecChange) => {
+export const specChangeEntry = (change: SpecChange) => {
+  const { time = '', endedAt, manager, fields = [], moreFields, outcome = 'InProgress', reason } = change;
   const changed = [...fields.map(describeField), ...(moreFields === undefined ? [] : [`and ${moreFields} more`])];
   return {
     at: time,
     ...omitUndefined({ until: endedAt }),
     what: manager === undefined ? 'Spec changed' : `Spec changed by ${toolName(manager)}`,
-    why: `${changed.join(', ')}; ${OUTCOMES[outcome]}${reason === undefined ? '' : ` with ${reason}`}`,
+    why: `${changed.join(', ')}; ${OUTCOMES[outcome] ?? outcome}${reason === undefined ? '' : ` with ${reason}`}`,
     isTrouble: outcome === 'Failed',
   };
 };

@@ -5,7 +5,7 @@ import { withCluster } from '../canary.ts';
 import type { Harness } from '../harness.ts';
 
 const changesOf = ({ etcdCluster }: Harness) =>
-  (etcdCluster?.status?.specChanges ?? []).map(({ fields, outcome, reason }) => [
+  (etcdCluster?.status?.specChanges ?? []).map(({ fields = [], outcome, reason }) => [
     ...fields.map(({ field, from, to }) => `${field}: ${from} > ${to}`),
     ...[outcome, reason].filter(Boolean),
   ]);
