@@ -86,3 +86,13 @@ test('reports a failed handshake only if none of the CAs with the same subject v
   }
   assert.deepEqual(results, [undefined, undefined, undefined, 'unknown CA']);
 });
+
+test('keeps the bundle with which a new connection succeeds, for the logins of a learner', async () => {
+  const { clientFactory, dialled, member } = await factoryTrusting('same', 'same');
+  for (const [n, ca] of ['0', '0', '1', '0'].entries()) {
+    member.ca = ca;
+    await clientFactory.probeTls(CLUSTER, POD, { container: 'c', now: n * 300_000, error: undefined }, {});
+    clientFactory.client(CLUSTER, POD);
+    if (n > 0) assert.equal(dialled.at(-1), ca);
+  }
+});

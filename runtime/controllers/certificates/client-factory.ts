@@ -114,6 +114,11 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
     };
   };
 
+  const skipBundles = ({ bundles }: ClusterConnection, { ip }: MemberEndpoint, count: number): void => {
+    const address = url('https', ip);
+    if (count > 0) bundleIndexByURL.set(address, ((bundleIndexByURL.get(address) ?? 0) + count) % bundles.length);
+  };
+
   /**
    * The endpoints at which a client of `pod` can authenticate if that member is a learner, which cannot verify
    * passwords.
@@ -200,11 +205,15 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
           // Skip authentication, which is slow by design. An error response from etcd also shows that the handshake
           // succeeded.
           const client = etcd.dial({ url: url('https', pod.ip), tls: tlsConfigFor(connection, tls, pod, skipped) });
+          // The open connection would never find this bundle, but a learner logs in at this member on a new one.
+          const keepBundle = (): void => skipBundles(connection, pod, skipped);
           try {
-            return await client.status(call);
+            await client.status(call);
+            return keepBundle();
           } catch (error) {
             // Since the open connection was made, the member may have got a certificate of a renewed CA.
             const isRefused = error instanceof EtcdError && error.reason === 'TlsRefused';
+            if (!isRefused) keepBundle();
             if (!isRefused || skipped + 1 >= connection.bundles.length) throw error;
           } finally {
             client.close();
@@ -216,10 +225,9 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       findOrAdd(cluster).voters = pods;
     },
     tryNextCABundle: (cluster, pod, tried) => {
-      const lists = find(cluster)?.bundles.length ?? 0;
-      if (tried >= lists - 1) return false;
-      const address = url('https', pod.ip);
-      bundleIndexByURL.set(address, ((bundleIndexByURL.get(address) ?? 0) + 1) % lists);
+      const connection = find(cluster);
+      if (connection === undefined || tried >= connection.bundles.length - 1) return false;
+      skipBundles(connection, pod, 1);
       return true;
     },
     loginNumber: (cluster) => find(cluster)?.loginIndex ?? 0,
