@@ -16,6 +16,7 @@ import { findStartBlocker } from '../members/restart.ts';
 import { allPods, allVolumes, checkMemberSpecs, hasLostData, isVerifiedStart } from '../pods/member-predicates.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
 import { runsRevision } from '../rollout/state/revision.ts';
+import { canaryState, failureOf } from '../rollout/state/rollout.ts';
 import { lostWithOldMembers, mayOldMembersHaveData } from '../takeover/quorum-loss.ts';
 import { hasOldMembers } from '../takeover/state/old-members.ts';
 import { type Confirmation, evaluateConfirmation } from './confirmation.ts';
@@ -157,12 +158,23 @@ const SETTINGS_REASONS: readonly Reason[] = [
   'VersionUnsupported',
 ];
 
+/** Whether the member is down because a small cluster is trying a change on it, which is rolled back if it fails. */
+const isBeingTried = ({ rollout, occupied, observed }: ClusterState, slot: Slot): boolean => {
+  const { pod, member } = slot;
+  if (rollout === undefined || pod === undefined || occupied.length > 2) return false;
+  if (pod.etcd.known || (pod.host?.is ?? 'ready') !== 'ready') return false;
+  if (failureOf(rollout)?.member === member.name)
+    return pod.deleting || runsRevision(slot, rollout.update) || observed.now - pod.createdAt < RESTART_GRACE_MS;
+  return rollout.state === 'Canary' && canaryState(rollout, slot) === 'Serving' && runsRevision(slot, rollout.update);
+};
+
 /** The voters that only their settings or a refused Pod keep from starting, if quorum would return with them. */
 const heldBySettings = (s: ClusterState, voters: number): readonly Slot[] => {
   const intact = intactVoters(s);
   const held = intact.filter((slot) => {
     // The operator keeps trying to create a missing Pod.
     if (slot.pod === undefined) return findStartBlocker(s, slot) === undefined;
+    if (isBeingTried(s, slot)) return true;
     const reason = settingsFailure(s, slot)?.reason;
     const isNew = s.rollout !== undefined && runsRevision(slot, s.rollout.update);
     return reason !== undefined && (isNew || SETTINGS_REASONS.includes(reason));
