@@ -21,11 +21,10 @@ import {
   waitForOldMembers,
   waitForVoters,
 } from '../pods/member-predicates.ts';
-import { needsReplacementToServe } from '../pods/outdated.ts';
+import { needsReplacementToServe, wasCreatedWithOtherMetadata } from '../pods/outdated.ts';
 import { divergedVoters } from '../repair/corrupt.ts';
 import { damagedVoters } from '../repair/damaged-data.ts';
 import { votersOnLostNodes } from '../repair/lost-nodes.ts';
-import { wasCreatedWithOtherMetadata } from '../rollout/restarts.ts';
 import { waitForFirstSnapshot } from '../takeover/first-snapshot.ts';
 import { desiredSize } from '../takeover/state/old-members.ts';
 import { nextVolume } from './early-volume.ts';

@@ -10,11 +10,10 @@ import type { Step } from '../cluster/steps.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { hasObsoleteGatewayCertificate } from '../pods/json-gateway.ts';
 import { desiredTrust } from '../pods/member-config.ts';
-import { needsRolloutToServe } from '../pods/outdated.ts';
-import { settingsFailure } from '../pods/settings-failure.ts';
+import { needsRolloutToServe, wasCreatedWithOtherMetadata } from '../pods/outdated.ts';
 import { oldMemberStatuses } from '../takeover/state/old-members.ts';
 import { hasOutdatedAccess } from './enforcement.ts';
-import { needsPodWithPrevious, START_FAILURES } from './state/metadata-change.ts';
+import { needsPodWithPrevious } from './state/metadata-change.ts';
 import { isOutdated, runsRevision } from './state/revision.ts';
 import { failureOf, type Rollout, soaksUntil } from './state/rollout.ts';
 
@@ -111,19 +110,12 @@ const hangsWithOtherRevision = (s: ClusterState, slot: Slot): boolean => {
   const doOthersServe = s.occupied.every((other) => other === slot || other.serving);
   return (
     // The record is lost if the EtcdQuorum is deleted during a rollout.
-    (current === undefined ? doOthersServe : !runsRevision(slot, current)) &&
+    (current === undefined ? s.occupied.length > 1 && doOthersServe : !runsRevision(slot, current)) &&
     !slot.serving &&
     (slot.pod?.host?.is ?? 'ready') === 'ready' &&
     (slot.pod?.etcd.known !== true || doOthersServe)
   );
 };
-
-/** A patch cannot take back what a webhook has added for the labels and annotations with which the Pod was created. */
-export const wasCreatedWithOtherMetadata = (s: ClusterState, slot: Slot): boolean =>
-  s.metadataChange !== undefined &&
-  (slot.pod?.wasRelabelled === true || isOutdated(slot)) &&
-  START_FAILURES.includes(settingsFailure(s, slot)?.reason ?? '') &&
-  s.occupied.every((other) => other === slot || other.serving);
 
 /** Any other member that runs but is unresponsive is left alone, because the others may need its vote. */
 const isDownWithWrongSettings = (s: ClusterState, slot: Slot, { container }: ObservedPod): boolean => {
