@@ -108,13 +108,13 @@ export const isMigrating = (s: ClusterState, version: string): boolean =>
 const hangsWithOtherRevision = (s: ClusterState, slot: Slot): boolean => {
   const current = s.quorum?.status.servedSettings;
   const doOthersServe = s.occupied.every((other) => other === slot || other.serving);
-  return (
-    // The record is lost if the EtcdQuorum is deleted during a rollout.
-    (current === undefined ? s.occupied.length > 1 && doOthersServe : !runsRevision(slot, current)) &&
-    !slot.serving &&
-    (slot.pod?.host?.is ?? 'ready') === 'ready' &&
-    (slot.pod?.etcd.known !== true || doOthersServe)
-  );
+  const isSilent = slot.pod?.etcd.known !== true;
+  // The record is lost if the EtcdQuorum is deleted during a rollout. It then takes more to tell that the Pod is to blame.
+  const hangs =
+    current === undefined
+      ? isSilent && doOthersServe && s.occupied.length > 1
+      : !runsRevision(slot, current) && (isSilent || doOthersServe);
+  return hangs && !slot.serving && (slot.pod?.host?.is ?? 'ready') === 'ready';
 };
 
 /** Any other member that runs but is unresponsive is left alone, because the others may need its vote. */

@@ -44,7 +44,7 @@ for (const [what, correction] of [
 }
 
 it(
-  'a running cluster is Degraded if the Pods of the image check are refused',
+  'the change is rolled back if the Pods of the image check are refused',
   withCluster(
     { version: '3.6.16' },
     async (harness) => {
@@ -53,8 +53,10 @@ it(
           throw new StatusError(403, 'Forbidden', 'exceeded quota');
       });
       harness.edit(SPEC);
-      await harness.settled();
-      await assertReported(harness);
+      await harness.until(({ quorum }) => quorum?.status?.trial?.failure !== undefined, 'the change has failed');
+      const { reason, message = '' } = harness.quorum?.status?.trial?.failure ?? {};
+      assert.equal(reason, 'VersionUnsupported');
+      assert.match(message, /runs etcd 3\.6\.12, but spec\.version is 3\.6\.16/);
     },
     mislabelled('3.6.12'),
   ),
