@@ -65,7 +65,9 @@ export const recordSpecChanges = (request: RunFunctionRequest, outcome: Outcome 
   const { specChanges, recordedSpec } = asRecord(status) as SpecRecord;
   if (outcome === undefined) return omitUndefined({ specChanges, recordedSpec });
   const now = new Date(request.calledAt ?? 0).toISOString();
-  const changed = recordedSpec === undefined ? [] : differences(JSON.parse(recordedSpec), spec, ['spec']);
+  const json = sortedJson(spec);
+  const changed =
+    recordedSpec === undefined || recordedSpec === json ? [] : differences(JSON.parse(recordedSpec), spec, ['spec']);
   const added: SpecChange = {
     generation: Number(generation),
     time: now,
@@ -84,5 +86,5 @@ export const recordSpecChanges = (request: RunFunctionRequest, outcome: Outcome 
     if (change === all.at(-1)) return withOutcome(change, outcome, now);
     return change.outcome === 'InProgress' ? { ...change, outcome: 'Superseded', endedAt: now } : change;
   });
-  return { recordedSpec: sortedJson(spec), ...(changes.length > 0 && { specChanges: changes }) };
+  return { recordedSpec: json, ...(changes.length > 0 && { specChanges: changes }) };
 };

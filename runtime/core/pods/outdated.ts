@@ -15,9 +15,12 @@ export const needsRolloutToServe = (slot: Slot): boolean =>
 export const needsReplacementToServe = (slot: Slot): boolean =>
   slot.hasMemoryStorage && slot.pod !== undefined && isOutdated(slot) && isCrashLooping(slot.pod);
 
+export const doOthersServe = (s: ClusterState, slot: Slot): boolean =>
+  s.occupied.every((other) => other === slot || other.serving);
+
 /** A patch cannot take back what a webhook has added for the labels and annotations with which the Pod was created. */
 export const wasCreatedWithOtherMetadata = (s: ClusterState, slot: Slot): boolean =>
   s.metadataChange !== undefined &&
   (slot.pod?.wasRelabelled === true || isOutdated(slot)) &&
   START_FAILURES.includes(settingsFailure(s, slot)?.reason ?? '') &&
-  s.occupied.every((other) => other === slot || other.serving);
+  doOthersServe(s, slot);

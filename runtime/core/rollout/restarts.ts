@@ -10,7 +10,7 @@ import type { Step } from '../cluster/steps.ts';
 import { isFailing } from '../pods/crash-loop.ts';
 import { hasObsoleteGatewayCertificate } from '../pods/json-gateway.ts';
 import { desiredTrust } from '../pods/member-config.ts';
-import { needsRolloutToServe, wasCreatedWithOtherMetadata } from '../pods/outdated.ts';
+import { doOthersServe, needsRolloutToServe, wasCreatedWithOtherMetadata } from '../pods/outdated.ts';
 import { oldMemberStatuses } from '../takeover/state/old-members.ts';
 import { hasOutdatedAccess } from './enforcement.ts';
 import { needsPodWithPrevious } from './state/metadata-change.ts';
@@ -107,13 +107,12 @@ export const isMigrating = (s: ClusterState, version: string): boolean =>
  */
 const hangsWithOtherRevision = (s: ClusterState, slot: Slot): boolean => {
   const current = s.quorum?.status.servedSettings;
-  const doOthersServe = s.occupied.every((other) => other === slot || other.serving);
   const isSilent = slot.pod?.etcd.known !== true;
   // The record is lost if the EtcdQuorum is deleted during a rollout. It then takes more to tell that the Pod is to blame.
   const hangs =
     current === undefined
-      ? isSilent && doOthersServe && s.occupied.length > 1
-      : !runsRevision(slot, current) && (isSilent || doOthersServe);
+      ? isSilent && doOthersServe(s, slot) && s.occupied.length > 1
+      : !runsRevision(slot, current) && (isSilent || doOthersServe(s, slot));
   return hangs && !slot.serving && (slot.pod?.host?.is ?? 'ready') === 'ready';
 };
 
