@@ -104,6 +104,7 @@ status:
   observedGeneration: 1
   phase: Bootstrapping
   readyMembers: 2
+  recordedSpec: '{"replicas":3,"storage":{"medium":""},"version":"3.6.16"}'
   selector: app.kubernetes.io/name=etcd,etcd-operator.cozystack.io/cluster=demo
   version: 3.6.16
   voters: 3

@@ -103,6 +103,7 @@ status:
   observedGeneration: 5
   phase: Running
   readyMembers: 3
+  recordedSpec: '{"externalService":{"names":["etcd.example.org","203.0.113.7"],"type":"LoadBalancer"},"replicas":3,"storage":{"medium":""},"tls":{"client":{"operatorClientSecretRef":{"name":"operator"},"serverSecretRef":{"name":"server"}}},"version":"3.6.16"}'
   selector: app.kubernetes.io/name=etcd,etcd-operator.cozystack.io/cluster=demo
   version: 3.6.16
   voters: 3

@@ -101,6 +101,7 @@ status:
   observedGeneration: 5
   phase: Running
   readyMembers: 3
+  recordedSpec: '{"replicas":3,"storage":{"medium":""},"version":"3.6.16"}'
   selector: app.kubernetes.io/name=etcd,etcd-operator.cozystack.io/cluster=demo
   version: 3.6.16
   voters: 3

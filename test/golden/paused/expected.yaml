@@ -104,6 +104,7 @@ status:
   observedGeneration: 5
   phase: Paused
   readyMembers: 0
+  recordedSpec: '{"replicas":0,"storage":{"medium":""},"version":"3.6.16"}'
   selector: app.kubernetes.io/name=etcd,etcd-operator.cozystack.io/cluster=demo
   version: 3.6.16
   voters: 3

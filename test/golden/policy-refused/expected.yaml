@@ -116,5 +116,6 @@ status:
     matched:
       - bank
   readyMembers: 0
+  recordedSpec: '{"replicas":3,"storage":{"medium":""},"version":"3.6.16"}'
   selector: app.kubernetes.io/name=etcd,etcd-operator.cozystack.io/cluster=demo
   voters: 0
