@@ -110,6 +110,7 @@ const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   },
   RemoveMember: {
     ...DEFAULTS,
+    successors: (s, step) => successorsOfRestart(s, replacedForUpdate(s, step)),
     departure: (s, { target }) =>
       s.quorum?.status.operation?.cause === undefined ? departureOfMember(s, target) : undefined,
   },

@@ -104,14 +104,17 @@ export const successorsOfRestart = (s: ClusterState, old: ObjectName | undefined
 
 /** A Pod that is down and makes way for the update revision. If that is refused, the same Pod would come back, forever. */
 export const replacedForUpdate = (
-  { occupied, rollout }: ClusterState,
-  step: StepOf<'DeletePods'>,
-): ObjectName | undefined =>
-  (step.reason === 'Restarting' ? step.pods : []).find(({ uid }) =>
-    occupied.some(
-      (slot) => slot.pod?.uid === uid && isOutdated(slot) && slot.member.restartHash === rollout?.update.restartHash,
-    ),
-  );
+  { occupied, rollout, quorum }: ClusterState,
+  step: StepOf<'DeletePods' | 'RemoveMember'>,
+): ObjectName | undefined => {
+  const isReplaced = ({ member, pod }: Slot): boolean =>
+    step.do === 'RemoveMember'
+      ? member.name === step.target && quorum?.status.operation?.kind === 'AddMember'
+      : step.reason === 'Restarting' && step.pods.some(({ uid }) => uid === pod?.uid);
+  return occupied.find(
+    (slot) => isReplaced(slot) && isOutdated(slot) && slot.member.restartHash === rollout?.update.restartHash,
+  )?.pod;
+};
 
 const asWritten = ({ observed }: ClusterState, { member }: Slot): ObservedMember =>
   observed.members.find(({ name }) => name === member.name) ?? member;

@@ -58,6 +58,11 @@ const KNOWN: Readonly<Record<string, Sequence>> = {
     shape: { replicas: 3, isInMemory: true },
     version: '3.6.16',
   },
+  'a stand-in that is refused with the new settings and fails with the old': {
+    ...three(['losePod', 0, 2], ['removeImage', 0, 46], mistake(/AppArmor/, 2), ['upgrade', 221, 38]),
+    shape: { replicas: 3, isInMemory: true },
+    version: '3.6.16',
+  },
   'a restore together with a typo': three(['restore', 0, 0], mistake(CRASH, 0)),
   'an upgrade of one member together with a bad limit': one(mistake(EVICTION, 42), ['upgrade', 0, 42]),
   'a deleted member while its Pod is refused': three(mistake(/^tolerations/, 46), ['deleteObject', 199, 0]),
