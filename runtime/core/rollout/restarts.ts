@@ -157,7 +157,8 @@ export const nextToRoll = (s: ClusterState): Slot | undefined => {
       Number(isLeader(s, a)) - Number(isLeader(s, b)) ||
       b.member.ordinal - a.member.ordinal,
   );
-  return next !== undefined && s.occupied.every((slot) => hasSameTemplate(slot, next)) ? next : undefined;
+  const written = s.observed.members.filter(({ name }) => s.occupied.some(({ member }) => member.name === name));
+  return written.every((member) => hasSameTemplate(member, written[0] ?? member)) ? next : undefined;
 };
 
 /** Whether a pending change may be what ends an outage, such as a higher quota for a full database. */
@@ -188,7 +189,5 @@ export const isRolloutOver = (s: ClusterState): boolean =>
     s.occupied.every((slot) => slot.serving && !awaitsRestart(s, slot)));
 
 /** Whether two EtcdMembers have the same template. Their names differ, but the name is not part of the Pod's spec. */
-const hasSameTemplate = (a: Slot, b: Slot): boolean =>
-  a.member.spec.version === b.member.spec.version &&
-  equalJson(a.member.spec.options, b.member.spec.options) &&
-  equalJson(a.member.spec.template.spec, b.member.spec.template.spec);
+const hasSameTemplate = ({ spec: a }: ObservedMember, { spec: b }: ObservedMember): boolean =>
+  a.version === b.version && equalJson(a.options, b.options) && equalJson(a.template.spec, b.template.spec);
