@@ -1768,6 +1768,10 @@ export interface EtcdQuorumBackupSearch {
    */
   source?: EtcdQuorumBackupSearchSource;
   /**
+   * Whether the leader on the existing volumes was seen to have the revision of the source.
+   */
+  reached?: boolean;
+  /**
    * Amount added to the data's revision so that no revision is reused. Unset if the destination has no trace of an earlier cluster.
    */
   bump?: string;

@@ -67,6 +67,6 @@ export const withGaps = (windows: readonly ArchiveWindow[]): ArchiveSpan[] =>
 
 /** Whether existing data is kept from serving, or from being taken over, until it matches the backups. */
 export const isComparingVolumes = ({ quorum }: ObservedCluster): boolean =>
-  ['searchNewerBackups', 'stopOlderData', 'compareWithBackups', 'compareOldMembers'].includes(
+  ['searchNewerBackups', 'stopOlderData', 'compareWithBackups', 'awaitRestore', 'compareOldMembers'].includes(
     ifKnown(quorum)?.status?.decision?.rule ?? '',
   );

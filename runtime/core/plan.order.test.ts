@@ -152,7 +152,7 @@ const recreated = (of: Observed): Observed => ({
 
 const behindBackups = (): Observed => {
   const request = fingerprint([backup, ['volume-demo-0-aaaaa']]);
-  const backupSearch = { request, at: since, message: '', source: { clusterID: 'c1', revision: '10' } };
+  const backupSearch = { request, at: since, reason: 'BackupExists', message: '' };
   return withQuorum(recreated(locked(observed(...SINGLE_MEMBER, voter(0, 'running ready')))), {
     status: { backupSearch },
   });
@@ -295,10 +295,11 @@ const ORDER: Readonly<Record<string, Order>> = {
   'pause, waitForFiles': {
     both: () => observed('formed c1', 'want 0', 'slot 0 inc=aaaaa id=a1 | pod aaaaa filling | volume aaaaa id=a1'),
   },
-  'waitForFiles, searchNewerBackups': {
+  'waitForFiles, compareWithBackups': {
     both: () =>
       recreated(observed('formed c1', 'want 1', 'slot 0 inc=aaaaa id=a1 | pod aaaaa filling | volume aaaaa id=a1')),
   },
+  'compareWithBackups, searchNewerBackups': { both: () => recreated(observed(...SINGLE_MEMBER, voter(0, 'running'))) },
   'searchNewerBackups, stopOlderData': { free: 'no member starts until both have nothing to do' },
   'stopOlderData, waitForPeerProtocol': { free: 'no member starts until both have nothing to do' },
   'waitForPeerProtocol, replaceOutdatedPods': {
@@ -328,9 +329,13 @@ const ORDER: Readonly<Record<string, Order>> = {
   'setBudget, prepareRestore': {
     both: () => withRestore(observed('formed c1', 'want 3', LIST, voter(0), voter(1), voter(2))),
   },
-  'prepareRestore, compareWithBackups': { both: () => withRestore(behindBackups()) },
-  'compareWithBackups, reopenArchive': {
-    both: () => withQuorum(behindBackups(), { status: { writesBlockedAt: since } }),
+  'prepareRestore, awaitRestore': { both: () => withRestore(behindBackups()) },
+  'awaitRestore, reopenArchive': {
+    both: () =>
+      withQuorum(behindBackups(), {
+        spec: { recovery: { survivor: 'demo-0', clusterID: 'c1', acceptDataLoss: false } },
+        status: { writesBlockedAt: since },
+      }),
   },
   'reopenArchive, clearCorruptAlarm': { free: 'reopenArchive waits for half a minute at most' },
   'clearCorruptAlarm, compactHistory': { free: 'compactHistory does nothing during a CORRUPT alarm' },

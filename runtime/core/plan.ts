@@ -44,7 +44,7 @@ import type { Attempts, Evaluation, Phase, PlannedRule, Setback } from './evalua
 import { evaluate, type Precedence } from './evaluate.ts';
 import { closeArchive, reopenArchive } from './lineage/closing.ts';
 import { compareOldMembers } from './lineage/compare-old-members.ts';
-import { compareWithBackups, searchNewerBackups, stopOlderData } from './lineage/compare-volumes.ts';
+import { awaitRestore, compareWithBackups, searchNewerBackups, stopOlderData } from './lineage/compare-volumes.ts';
 import { searchBackups } from './lineage/search-rule.ts';
 import { commitEntry } from './members/commit-entry.ts';
 import { protectLastEndpoint, setBudget } from './members/disruption-budget.ts';
@@ -253,6 +253,8 @@ export const PHASES: readonly Phase[] = [
     pause: { ...pause, holdsBack: 'Pause' },
     // The rules below would report a loss of quorum, or compare data that is not complete yet.
     waitForFiles: { ...waitForFiles, holdsBack: 'StaleVolumes' },
+    // Restored Pods must stop answering clients before the search, which may take long.
+    compareWithBackups: { ...compareWithBackups, holdsBack: 'StaleVolumes' },
     // The rules below would start members on volumes that may be older than the backups.
     searchNewerBackups: {
       ...searchNewerBackups,
@@ -287,7 +289,7 @@ export const PHASES: readonly Phase[] = [
     // A restore may fix the problem that the rules below are waiting on.
     prepareRestore: { ...prepareRestore, work: 'Restore' },
     // reopenArchive would unblock writes to volumes that are older than the backups.
-    compareWithBackups: { ...compareWithBackups, holdsBack: 'StaleVolumes' },
+    awaitRestore: { ...awaitRestore, holdsBack: 'StaleVolumes' },
     // etcd rejects all writes of a cluster that was paused, and its members are not ready, until this rule has run.
     reopenArchive: { ...reopenArchive, holdsBack: MEMBERSHIP_AND_CHANGES },
     // etcd rejects all writes and compactions until this alarm is disarmed.

@@ -935,6 +935,7 @@ spec:
                         clusterID: {type: string, description: ID of the etcd cluster that the data came from. Unset for an empty database.}
                         revision: {type: string, description: Revision of the data.}
                         second: {type: boolean, description: Whether it is in the second store.}
+                    reached: {type: boolean, description: Whether the leader on the existing volumes was seen to have the revision of the source.}
                     bump: {type: string, description: Amount added to the data's revision so that no revision is reused. Unset if the destination has no trace of an earlier cluster.}
                     parents:
                       type: array

@@ -346,6 +346,8 @@ export type EtcdMetrics = {
   readonly clusterVersion: string | undefined;
   /** The member's current revision, which is accurate even without quorum. */
   readonly currentRevision: bigint | undefined;
+  /** False while the member replays the committed entries of its Raft log. */
+  readonly hasAppliedLog?: boolean;
   /** The revision of the last compaction, or 0 if there was none. */
   readonly compactRevision: bigint | undefined;
   /**

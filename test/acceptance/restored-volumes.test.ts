@@ -1,9 +1,13 @@
 /** Restores a namespace as a backup tool does, with volumes that are older than the archive, and follows the advice. */
+
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.js';
+import { PORTS } from '../../api/names.ts';
 import type { Stored } from '../../runtime/ports/kube.ts';
 import { waitUntilArchived } from '../e2e/archive.ts';
 import { ensureBucket } from '../e2e/bucket.ts';
@@ -89,6 +93,43 @@ const findAdvice = async (terminal: Terminal, command: string, text: string): Pr
   return lines.find((line) => line.startsWith('kubectl ') && line.includes(text)) ?? assert.fail(output);
 };
 
+/** Which of the client and the metrics port accept a connection at some member, until the promise settles. */
+const openPortsUntil = async (ns: TestNamespace, end: Promise<unknown>): Promise<readonly number[]> => {
+  const open = new Set<number>();
+  const knock = async (host: string, port: number): Promise<void> => {
+    const socket = connect({ host, port, signal: AbortSignal.timeout(200) });
+    await once(socket, 'connect').then(
+      () => open.add(port),
+      () => undefined,
+    );
+    socket.destroy();
+  };
+  while (await Promise.race([end.then(() => false), pause(50, true)])) {
+    const hosts = (await podsOf(ns, 'demo')).flatMap(({ status }) => status?.podIP ?? []);
+    await Promise.all(hosts.flatMap((host) => [knock(host, PORTS.client), knock(host, PORTS.metrics)]));
+  }
+  return [...open];
+};
+
+test(
+  'restored volumes that have reached the archive serve without a decision',
+  inNamespace('restored-volumes', async (ns, t) => {
+    const { directory } = await openTerminal(ns, t);
+    const apply = () => ns.apply(bucket.secret('s3'), etcdCluster('demo', { backup }));
+    await apply();
+    await ready(ns, 'demo', SLOW);
+    await put(ns, await anyMember(ns), 'late', '0');
+    await waitUntilArchived(ns);
+    const saved = await saveVolumes(ns, directory);
+    await loseNamespace(ns);
+    await Promise.all(saved.map((volume) => restoreVolume(ns, volume)));
+    await apply();
+    await ready(ns, 'demo', SLOW);
+    assert.equal((await ns.get(allKinds.etcdquorums, 'demo'))?.status?.backupSearch?.reached, true);
+    assert.equal(await read(ns, await anyMember(ns), 'late'), '0');
+  }),
+);
+
 for (const { choice, replicas, version, advice, flags, late } of [
   { choice: 'takes the archive', replicas: 1, version: VERSION, advice: '--cluster-id', flags: ' --yes', late: '50' },
   { choice: 'keeps the volumes', replicas: 1, version: VERSION, advice: 'Ignore', flags: '', late: '0' },
@@ -119,7 +160,13 @@ for (const { choice, replicas, version, advice, flags, late } of [
       await Promise.all(saved.map((volume) => restoreVolume(ns, volume)));
       await using writes = await writer(ns, 'demo');
       await apply();
-      await condition(() => getCluster(ns, 'demo'), 'Stalled', { status: 'True', reason: 'BackupExists' }, SLOW);
+      const stalled = condition(
+        () => getCluster(ns, 'demo'),
+        'Stalled',
+        { status: 'True', reason: 'BackupExists' },
+        SLOW,
+      );
+      assert.deepEqual(await openPortsUntil(ns, stalled), [PORTS.metrics]);
       await pause(10_000);
       const list = await findAdvice(terminal, 'kubectl etcd explain demo', 'etcd restore');
       const decision = await findAdvice(terminal, list, advice);

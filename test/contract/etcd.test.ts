@@ -375,6 +375,7 @@ for (const implementation of implementations) {
           assert.equal(metrics.clusterVersion, implementation.version.split('.').slice(0, 2).join('.'));
           const present = await cluster.client(cluster.at(index)).status();
           assert.equal(metrics.currentRevision, present.revision);
+          await eventually(async () => assert.ok((await cluster.lab.probe.metrics(metricsURL)).hasAppliedLog));
           if (implementation.title.startsWith('etcd')) assert.ok((metrics.cpuSeconds ?? 0) > 0);
         }
       });

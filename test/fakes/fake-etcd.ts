@@ -226,6 +226,8 @@ type Process = {
   readonly version: string;
   /** Whether a client certificate is required. Any certificate is accepted. */
   readonly mutual: boolean;
+  /** It listens for clients only inside its Pod. */
+  readonly isOnLoopback: boolean;
   readonly data: Data | undefined;
   running: boolean;
   hung: boolean;
@@ -438,6 +440,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     const create = (data: Data | undefined): Process => ({
       name,
       clientURL,
+      isOnLoopback: /^listen-client-urls: "https?:..127.0.0.1:2379"/m.test(given.configFile),
       metricsURL: given.metricsURL ?? setting('listen-metrics-urls'),
       peerURL,
       advertised: setting('advertise-client-urls').split(','),
@@ -643,7 +646,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
     }
 
     const process = processes.get(url);
-    if (process?.running !== true || process.data === undefined)
+    if (process?.running !== true || process.data === undefined || process.isOnLoopback)
       throw create('Unreachable', `connect ECONNREFUSED ${url}`, false);
     if (process.clientURL.startsWith('https:')) {
       if (endpoint.tls === undefined) throw create('TlsRefused', 'unable to get local issuer certificate', false);
@@ -1302,6 +1305,7 @@ export const createFakeEtcd = (options: FakeEtcdOptions = {}): FakeEtcd => {
           version: process.version,
           clusterVersion: leader === undefined ? undefined : `3.${cluster.minor}`,
           currentRevision: applied.revision,
+          hasAppliedLog: true,
           compactRevision: applied.compacted,
           compaction: compactionHashes.has(process) ? 'finished' : 'none',
           quotaBackendBytes: 2_147_483_648n,

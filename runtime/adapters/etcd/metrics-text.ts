@@ -17,6 +17,8 @@ const VALUES = [
   'etcd_server_has_leader',
   'etcd_server_is_leader',
   'etcd_server_is_learner',
+  'etcd_server_proposals_applied_total',
+  'etcd_server_proposals_committed_total',
   'etcd_debugging_mvcc_current_revision',
   'etcd_debugging_mvcc_compact_revision',
   'etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds_count',
@@ -150,6 +152,8 @@ export const readEtcdMetrics = (text: string): EtcdMetrics => {
     const value = samples.get(name);
     return value === undefined ? undefined : Number(value) === 1;
   };
+  const applied = parseInteger(samples.get('etcd_server_proposals_applied_total'));
+  const committed = parseInteger(samples.get('etcd_server_proposals_committed_total'));
   const compacted = samples.get('etcd_debugging_mvcc_compact_revision');
   return {
     hasLeader: flag('etcd_server_has_leader'),
@@ -159,6 +163,7 @@ export const readEtcdMetrics = (text: string): EtcdMetrics => {
     clusterVersion: samples.get('etcd_cluster_version'),
     currentRevision: parseInteger(samples.get('etcd_debugging_mvcc_current_revision')),
     compactRevision: compacted === '-1' ? 0n : parseInteger(compacted),
+    ...(applied !== undefined && committed !== undefined && { hasAppliedLog: applied >= committed }),
     ...readCompaction(samples),
     ...readLatencies(samples),
     ...readCpuSeconds(text),

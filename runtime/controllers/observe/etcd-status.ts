@@ -72,10 +72,11 @@ const fetchMetrics = async (
 ): Promise<ObservedPod['metrics']> => {
   try {
     const options = { signal, deadlineMs: STATUS_DEADLINE_MS };
-    const { currentRevision: revision, isLearner, hasLeader } = await ctx.probe.metrics(metricsURL(ip), options);
+    const metrics = await ctx.probe.metrics(metricsURL(ip), options);
+    const { currentRevision: revision, isLearner, hasLeader, isLeader, hasAppliedLog } = metrics;
     return revision === undefined
       ? unknown('its metrics do not include a revision')
-      : known({ revision, isLearner, hasLeader });
+      : known({ revision, isLearner, hasLeader, ...(isLeader && hasAppliedLog && { isCurrent: true }) });
   } catch (error) {
     return unknownFromError(error);
   }

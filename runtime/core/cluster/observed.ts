@@ -200,6 +200,8 @@ export type ObservedPod = {
         readonly revision: bigint;
         readonly isLearner: boolean | undefined;
         readonly hasLeader: boolean | undefined;
+        /** Set for a leader that has applied its log, whose revision is therefore the cluster's. */
+        readonly isCurrent?: true;
       }>
     | undefined;
   /**

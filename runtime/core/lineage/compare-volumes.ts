@@ -11,16 +11,22 @@ import type { Step } from '../cluster/steps.ts';
 import {
   findComparison,
   findLaterVolumes,
+  hasReached,
   isOutOfService,
-  leaderRevision,
   mayBeBehindBackups,
   mayHaveOlderData,
   returningVolumes,
+  type SearchResult,
+  startsUnreachable,
 } from '../members/older-data.ts';
+import { isUnreachable } from '../pods/member-config.ts';
+import { isVerifiedStart } from '../pods/member-predicates.ts';
 import { pendingRestores } from '../restore/restores.ts';
 import { endUnusedSearch, recordBackupsAhead, requireSearch, withSchedule } from './run-search.ts';
 
 const KEEP_VOLUMES = 'set spec.backup.ifExists to Ignore';
+
+const NOT_COMPARED = wait('Returning', 'the volumes have not been compared with the backups', STARTING_RECHECK_MS);
 
 /** The cluster adds nothing to its backups until it serves. */
 const VALID_MS = { start: Number.POSITIVE_INFINITY, undecided: Number.POSITIVE_INFINITY };
@@ -43,12 +49,13 @@ export const isCheckingVolumes = (s: ClusterState): boolean => {
   if (!isBootstrapped(s)) return false;
   if (s.observed.membership.known) return mayHaveOlderData(s);
   if (s.occupied.some(({ pod }) => pod?.awaitsFiles === true && !pod.deleting)) return true;
+  if (s.occupied.some(({ pod }) => isUnreachable(pod?.config) && pod?.metrics?.known && pod.metrics.value.hasLeader))
+    return true;
   const comparison = findComparison(s);
   const reason = comparison?.result?.reason;
   return comparison !== undefined && (comparison.result === undefined || (reason ?? 'BackupExists') !== 'BackupExists');
 };
 
-/** No member starts before the search has succeeded, because some clients connect to members by name. */
 export const searchNewerBackups: Rule<Bootstrapped> = {
   traits: () => ({ report: 'Cause' }),
   whileSuspended: 'skip',
@@ -97,36 +104,61 @@ export const stopOlderData: Rule<Bootstrapped> = {
   },
 };
 
-/** A restore in place needs running members. */
-const awaitRestore = (s: Listed, question: Question): Step => {
-  const isBlocked = s.occupied.some(({ pod }) => pod?.etcd.known === true && pod.etcd.value.writesBlocked === true);
-  if (!isBlocked && allIsolateAlarms(s)) return { do: 'BlockWrites', reason: question.reason };
-  const { restoring } = s.quorum.status;
-  return restoring === undefined
-    ? { do: 'AskHuman', ...question }
-    : wait('Restoring', `EtcdRestore ${restoring.restore} is preparing the data that replaces the volumes`, RETRY_MS);
-};
-
-const decideAboutBackups = (s: Listed): Step => {
-  const result = findComparison(s)?.result;
-  const revision = leaderRevision(s);
-  if (result === undefined || result.reason !== undefined || revision === undefined)
-    return wait('Returning', 'the volumes have not been compared with the backups', STARTING_RECHECK_MS);
+/** Starting a member is pointless if the backups have another cluster ID. Otherwise the leader's revision decides. */
+const decideAboutBackups = (s: Bootstrapped, result: SearchResult): Step | undefined => {
+  const isSuccessor = (result.source?.clusterID ?? s.clusterID) !== s.clusterID;
+  const running = s.occupied.flatMap(({ pod }) => (pod?.metrics?.known === true ? [pod.metrics.value] : []));
+  // Volumes may differ in age, and the cluster continues with the leader's data.
+  const revision = running.find(({ isCurrent }) => isCurrent)?.revision;
+  if (revision !== undefined && hasReached(result, s.clusterID, revision))
+    return { do: 'EndSearch', pods: [], result: { ...result, reached: true } };
+  if (revision === undefined && !isSuccessor)
+    return running.some(({ hasLeader }) => hasLeader) ? NOT_COMPARED : undefined;
   const { cluster, namespace } = s.observed;
   return recordBackupsAhead(
     result,
-    `the volumes have cluster "${s.clusterID}" at revision ${revision}, but ${result.message}, so no client is served. To take the backups, run "kubectl etcd restore ${cluster} -n ${namespace}". To keep the volumes and give up the later writes, ${KEEP_VOLUMES}`,
+    `the volumes have cluster "${s.clusterID}"${revision === undefined ? '' : ` at revision ${revision}`}, but ${result.message}, so no client is served. To take the backups, run "kubectl etcd restore ${cluster} -n ${namespace}". To keep the volumes and give up the later writes, ${KEEP_VOLUMES}`,
   );
 };
 
-export const compareWithBackups: Rule<Listed> = {
+/** A backup tool may have restored Pods that listen for clients, and those that do not are of no use afterwards. */
+export const compareWithBackups: Rule<Bootstrapped> = {
+  traits: () => ({ report: 'Cause' }),
+  whileSuspended: 'skip',
+  evaluate: (s) => {
+    const isComparing = startsUnreachable(s);
+    const pods = s.occupied.flatMap(({ pod }) =>
+      pod?.deleting === false && !isVerifiedStart(pod) && isUnreachable(pod.config) !== isComparing ? [named(pod)] : [],
+    );
+    if (pods.length > 0) {
+      const why = isComparing
+        ? 'its data must first be compared with the backups'
+        : 'the comparison with the backups has ended';
+      return { do: 'DeletePods', reason: 'Restarting', why, pods };
+    }
+    const result = findComparison(s)?.result;
+    return isComparing && result !== undefined && result.reason === undefined
+      ? decideAboutBackups(s, result)
+      : undefined;
+  },
+};
+
+/** A restore in place needs running members. */
+export const awaitRestore: Rule<Listed> = {
   traits: () => ({ report: 'Cause' }),
   whileSuspended: 'report',
   evaluate: (s) => {
     const question = findQuestion(s);
-    if (question !== undefined) return awaitRestore(s, question);
-    if (mayBeBehindBackups(s)) return decideAboutBackups(s);
-    const later = findLaterVolumes(s);
-    return later?.known === false ? unlistedVolumes('Returning', later.why) : undefined;
+    if (question === undefined) {
+      const later = findLaterVolumes(s);
+      if (later?.known === false) return unlistedVolumes('Returning', later.why);
+      return mayBeBehindBackups(s) ? NOT_COMPARED : undefined;
+    }
+    const isBlocked = s.occupied.some(({ pod }) => pod?.etcd.known === true && pod.etcd.value.writesBlocked === true);
+    if (!isBlocked && allIsolateAlarms(s)) return { do: 'BlockWrites', reason: question.reason };
+    const { restoring } = s.quorum.status;
+    return restoring === undefined
+      ? { do: 'AskHuman', ...question }
+      : wait('Restoring', `EtcdRestore ${restoring.restore} is preparing the data that replaces the volumes`, RETRY_MS);
   },
 };

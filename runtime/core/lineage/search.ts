@@ -42,7 +42,7 @@ export type SearchRequest = StartRequest & {
   readonly reached?: string;
 };
 
-export type SearchReport = Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, 'request' | 'at'> & {
+export type SearchReport = Omit<NonNullable<EtcdQuorumStatus['backupSearch']>, 'request' | 'at' | 'reached'> & {
   /** The histories that the source replaces. They are needed only to compare two stores, and not kept in the status. */
   readonly ancestors?: readonly Pick<Parent, 'clusterID' | 'revision'>[];
 };

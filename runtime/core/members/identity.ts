@@ -12,7 +12,7 @@ import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
 import type { ObjectName, Step } from '../cluster/steps.ts';
 import { hasWrongData } from '../hash-check/hash-verdicts.ts';
 import { optionProblems } from '../pods/etcd-config.ts';
-import { isLocked, lockConfigText, nextConfig, uncheckedConfig } from '../pods/member-config.ts';
+import { isLocked, isUnreachable, lockConfigText, nextConfig, uncheckedConfig } from '../pods/member-config.ts';
 import { allPods, allVolumes, hasPodOrVolume, isVerifiedStart } from '../pods/member-predicates.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
 import { copiedFrom, copyWarning } from './copied-volumes.ts';
@@ -142,7 +142,7 @@ export const adoptRecords: Rule = {
 /** The Pod with the configuration for its next start, or undefined if it already has it. */
 export const pendingConfig = (s: ClusterState, slot: Slot): (ObjectName & { readonly config: string }) | undefined => {
   const { pod, incarnation, member, entry } = slot;
-  if (pod === undefined || pod.deleting || incarnation === undefined) return undefined;
+  if (pod === undefined || pod.deleting || incarnation === undefined || isUnreachable(pod.config)) return undefined;
   // A one-off configuration must not be replaced before etcd has read it.
   const isUnread = entry.known ? pod.container.id === undefined : pod.container.state !== 'running';
   if (isUnread && skipsInitialCheck(s, slot) && pod.config === uncheckedConfig(s, slot, incarnation)?.text)

@@ -6,9 +6,10 @@
 
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { fingerprint } from '../../../api/util/fingerprint.ts';
+import { maxOf } from '../cluster/bigints.ts';
 import type { Fact } from '../cluster/fact.ts';
 import type { ObservedQuorum, ObservedVolume } from '../cluster/observed.ts';
-import { type Bootstrapped, isLeader, type Slot } from '../cluster/state.ts';
+import type { Bootstrapped, Slot } from '../cluster/state.ts';
 import { isVerifiedStart } from '../pods/member-predicates.ts';
 import { copiedFrom } from './copied-volumes.ts';
 
@@ -69,17 +70,27 @@ export const findComparison = (s: Bootstrapped): Comparison | undefined => {
 export const findLaterVolumes = (s: Bootstrapped): Fact<readonly string[]> | undefined =>
   returningVolumes(s).length === 0 ? undefined : s.observed.previousVolumes;
 
-/** Volumes may differ in age, and the cluster continues with the leader's data. Undefined while it replays its log. */
-export const leaderRevision = (s: Bootstrapped): bigint | undefined => {
-  const etcd = s.occupied.find((slot) => isLeader(s, slot))?.pod?.etcd;
-  return etcd?.known === true && etcd.value.raftAppliedIndex >= etcd.value.raftIndex ? etcd.value.revision : undefined;
+/** A backup tool may have saved a volume's annotations later than its data. */
+const knownRevision = (s: Bootstrapped): bigint => {
+  const volumes = returningVolumes(s);
+  return volumes.some(({ unserved }) => unserved === 'recreated')
+    ? 0n
+    : maxOf(volumes.flatMap(({ revisionFloor }) => revisionFloor ?? []));
 };
 
 export const mayBeBehindBackups = (s: Bootstrapped): boolean => {
   const comparison = findComparison(s);
   if (comparison === undefined) return false;
-  return comparison.result === undefined || !hasReached(comparison.result, s.clusterID, leaderRevision(s) ?? -1n);
+  const { result } = comparison;
+  return result === undefined || !(result.reached === true || hasReached(result, s.clusterID, knownRevision(s)));
 };
+
+/**
+ * Whether members run only to show their revision. They must not listen for clients then, because the headless Service
+ * resolves to them. Once the backups are known to be ahead, they run only for a restore or recovery, which connects to them.
+ */
+export const startsUnreachable = (s: Bootstrapped): boolean =>
+  mayBeBehindBackups(s) && findComparison(s)?.result?.reason !== 'BackupExists';
 
 /** No member is opened to clients while this is true. */
 export const mayHaveOlderData = (s: Bootstrapped): boolean =>

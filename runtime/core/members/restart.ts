@@ -7,11 +7,12 @@ import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import { type Bootstrapped, type ClusterState, isReplacedVolume, type Slot } from '../cluster/state.ts';
 import type { ObjectName, Placement } from '../cluster/steps.ts';
 import { hasLargeDatabase } from '../hash-check/restart-scans.ts';
-import { type MemberConfig, nextConfig, uncheckedConfig } from '../pods/member-config.ts';
+import { type MemberConfig, nextConfig, uncheckedConfig, withoutClients } from '../pods/member-config.ts';
 import { allPods, checkMemberSpecs, isPodless, isRefused, isTerminal, placement } from '../pods/member-predicates.ts';
 import { isPaused } from '../takeover/state/old-members.ts';
 import { copiedFrom } from './copied-volumes.ts';
 import { releaseBudget } from './disruption-budget.ts';
+import { startsUnreachable } from './older-data.ts';
 import { markStoppedVolumes } from './stopped-volumes.ts';
 
 /**
@@ -70,8 +71,10 @@ export const pause: Rule<Bootstrapped> = {
 export const skipsInitialCheck = (s: ClusterState, { volume }: Slot): boolean =>
   !s.observed.membership.known || (volume?.memberID !== undefined && hasLargeDatabase(s));
 
-const startConfig = (s: ClusterState, slot: Slot, incarnation: string): MemberConfig | undefined =>
-  (skipsInitialCheck(s, slot) ? uncheckedConfig : nextConfig)(s, slot, incarnation);
+const startConfig = (s: Bootstrapped, slot: Slot, incarnation: string): MemberConfig | undefined => {
+  const config = (skipsInitialCheck(s, slot) ? uncheckedConfig : nextConfig)(s, slot, incarnation);
+  return config && startsUnreachable(s) ? withoutClients(config) : config;
+};
 
 /** What forbids starting this member in particular. Its status reports that, and the other members start. */
 export const findStartBlocker = (s: ClusterState, slot: Slot): StartBlocker | undefined => {

@@ -198,6 +198,14 @@ export const nextConfig = (s: ClusterState, slot: Slot, incarnation: string): Me
 
 const line = (key: string): RegExp => new RegExp(`^${key}: .*$`, 'm');
 
+/** The same configuration, except that clients cannot connect from outside the Pod. */
+export const withoutClients = (config: MemberConfig): MemberConfig => ({
+  ...config,
+  text: config.text.replace(line('listen-client-urls'), (urls) => urls.replace('0.0.0.0', '127.0.0.1')),
+});
+
+export const isUnreachable = (text = ''): boolean => /^listen-client-urls: .*127\.0\.0\.1/m.test(text);
+
 /** The peer URL that a member with this configuration advertises. */
 export const advertisedPeerURL = (text: string): string | undefined =>
   /^initial-advertise-peer-urls: "(.*)"$/m.exec(text)?.[1];

@@ -254,7 +254,7 @@ export const prepareElsewhere: EventBuilder<'PrepareElsewhere'> = (step) => ({
 
 export const endSearch: EventBuilder<'EndSearch'> = (step) => {
   // The conditions report a result that blocks the start, which may be repeated for days.
-  if (step.result === undefined || step.result.reason !== undefined) return undefined;
+  if (step.result === undefined || step.result.reason !== undefined || step.result.reached) return undefined;
   return step.isResuming === true
     ? { type: 'Normal', reason: 'Returning', message: `the backups have been read; ${step.result.message}` }
     : {

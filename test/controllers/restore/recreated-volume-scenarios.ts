@@ -1,10 +1,12 @@
 /** Scenarios in which a cluster returns to service with data that may be older than its own backups. */
+
 import assert from 'node:assert/strict';
+import type { Pod } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { explain } from '../../../kubectl/commands/explain/command.ts';
 import { runAs } from '../../../kubectl/commands/user.fixture.ts';
 import { VELERO_LABEL } from '../../../runtime/core/cluster/recreated.ts';
-import { resources } from '../../../runtime/ports/kube.ts';
+import { resources, type Stored } from '../../../runtime/ports/kube.ts';
 import type { Obj } from '../../fakes/fake-kube-store.ts';
 import { restoreNamespace } from '../deletion/copies.ts';
 import { CLUSTER, type Harness, NAMESPACE } from '../harness.ts';
@@ -107,8 +109,20 @@ const isOpen = ({ pods }: Harness): boolean =>
 
 const awaitDecision = async (harness: Harness): Promise<void> => {
   const opened = harness.steps.get('OpenToClients');
+  const listening: string[] = [];
+  const stopWatching = harness.store.onChange(({ type, object }) => {
+    const { kind, metadata } = object as Stored<Pod>;
+    if (
+      type === 'ADDED' &&
+      kind === 'Pod' &&
+      /^listen-client.*0\.0\.0\.0/m.test(metadata.annotations?.[ANNOTATIONS.config] ?? '')
+    )
+      listening.push(metadata.name);
+  });
   await harness.until((now) => condition(now, 'Stalled')?.reason === 'BackupExists', 'a decision is due', 60_000);
   await harness.advance(60_000);
+  stopWatching();
+  assert.deepEqual(listening, [], 'clients could connect to these members by name');
   assert.deepEqual([harness.steps.get('OpenToClients'), isOpen(harness)], [opened, false]);
   assert.deepEqual(harness.pods, [], 'the headless Service would resolve to them');
   assert.equal(condition(harness, 'Available')?.status, 'False');
