@@ -172,7 +172,8 @@ const readmitsClients = (_: ClusterState, { current, update }: Rollout): boolean
   current.spec.tls?.client !== undefined && update.spec.tls?.client === undefined;
 
 /** Restored data may need the spec's quota on every member, and has only one copy until the others have joined. */
-const completesRestore = (s: ClusterState): boolean => s.quorum?.status.phase === 'Restoring';
+const completesRestore = (s: ClusterState, { current, update }: Rollout): boolean =>
+  s.quorum?.status.phase === 'Restoring' && quotaOf(update.spec) > quotaOf(current.spec);
 
 const readmitsMembers = (s: ClusterState): boolean => s.occupied.some(needsRolloutToServe);
 
