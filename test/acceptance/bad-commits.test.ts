@@ -103,10 +103,7 @@ const losePod = async (ns: TestNamespace): Promise<void> => {
   if (pod !== undefined) await ns.kubectl(['delete', 'pod', pod.metadata.name, '--wait=false', '--ignore-not-found']);
 };
 
-/**
- * Returns the message of Stalled. With `isLostEarly`, the Pod is lost as soon as the operator has reacted, and
- * otherwise once it has gone back.
- */
+/** With `isLostEarly`, the Pod is lost as soon as the operator has reacted, and otherwise once it has gone back. */
 const survive = async (ns: TestNamespace, t: TestContext, shape: Shape, bad: BadCommit, isLostEarly: boolean) => {
   const { replicas, isInMemory } = shape;
   const original = { spec: specBefore('plain', shape) };
@@ -123,7 +120,12 @@ const survive = async (ns: TestNamespace, t: TestContext, shape: Shape, bad: Bad
     if (isLostEarly) await losePod(ns);
     await untilBack(ns, replicas, deadlineMs);
     const seconds = Math.round((performance.now() - started) / 1_000);
-    const { reason, message = '' } = await reported('Stalled', 'True');
+    // Crossplane's cache may show the stall before the changed EtcdMember, from which the function takes the field.
+    const { reason } = await eventually('the stall names the mistake', async () => {
+      const stalled = await reported('Stalled', 'True');
+      assertNames(stalled.message ?? '', bad, shape);
+      return stalled;
+    });
     const { failed, longestGapMs } = writes.stats();
     t.diagnostic(`${reason} after ${seconds} s, ${failed} failed writes, longest gap ${longestGapMs} ms`);
     if (!isLostEarly) {
@@ -132,7 +134,6 @@ const survive = async (ns: TestNamespace, t: TestContext, shape: Shape, bad: Bad
       if (canLosePod(shape)) await losePod(ns);
       await untilBack(ns, replicas, deadlineMs);
     }
-    return message;
   } finally {
     await change(ns, committed, original);
     await ready(ns, 'demo', { deadlineMs: THREE_MINUTES });
@@ -166,7 +167,6 @@ describe('a bad commit', { concurrency: true, skip }, () => {
         test(bad.name, async (t) => {
           const surviving = survive(ns, t, shape, shape.isInMemory ? forMemory(bad) : bad, isLostEarly);
           await withDiagnostics(ns, surviving);
-          assertNames(await surviving, bad, shape);
         });
       }
     });
