@@ -65,6 +65,10 @@ const KNOWN: Readonly<Record<string, Sequence>> = {
   },
   'the canary of a good change is killed once a second member has it': three(['option', 160, 46], ['killEtcd', 149, 0]),
   'a restore while a limit is tried that evicts the members': three(mistake(EVICTION, 10), ['restore', 180, 42]),
+  'a second member crashes while the canary never serves': {
+    ...three(['killEtcd', 115, 2], mistake(/never serves/, 50), ['killEtcd', 215, 46]),
+    shape: { replicas: 5, isInMemory: false },
+  },
   'a restore together with a typo': three(['restore', 0, 0], mistake(CRASH, 0)),
   'an upgrade of one member together with a bad limit': one(mistake(EVICTION, 42), ['upgrade', 0, 42]),
   'a deleted member while its Pod is refused': three(mistake(/^tolerations/, 46), ['deleteObject', 199, 0]),
