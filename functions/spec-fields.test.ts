@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { API_VERSION } from '../api/names.ts';
-import { kinds, listFields, type Schema } from '../scripts/schema.ts';
+import type { Schema } from '../kubectl/validate/kinds.ts';
+import { kinds, listFields } from '../scripts/schema.ts';
 import { INPUT_API_VERSION } from './composing/step-input.ts';
 import { compose, stepNames } from './steps.ts';
 

@@ -23,3 +23,8 @@ export { effectiveSpec } from './simulate/effective-spec.ts';
 export { describeStore } from './simulate/histories.ts';
 export { simulateResume } from './simulate/resume.ts';
 export { type ClusterInput, RenderMismatchError, simulate, simulateNew } from './simulate/simulate.ts';
+export { formatLines, formatReport } from './validate/report.ts';
+export { findInvalidSchedules } from './validate/schedules.ts';
+
+/** Loaded by itself, because compiling its libraries would slow down the other commands. */
+export const loadValidation = () => import('./validate/validate.ts');

@@ -31,6 +31,7 @@ import { space } from './commands/space/command.ts';
 import { status } from './commands/status/command.ts';
 import { timeline } from './commands/timeline/command.ts';
 import { ui } from './commands/ui/command.ts';
+import { validate } from './commands/validate/command.ts';
 import { version } from './commands/version/command.ts';
 import type { Flag, Grammar } from './util/completion.ts';
 
@@ -40,6 +41,7 @@ export const COMMANDS: readonly Command[] = [
   explain,
   ui,
   plan,
+  validate,
   recover,
   snapshotListCommand,
   snapshotTakeCommand,

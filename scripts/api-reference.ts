@@ -3,7 +3,8 @@
  * and validation. The fields of a store, which several kinds accept, are on a page of their own.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { type Column, type Field, type Kind, kubernetesType, listFields, type Schema } from './schema.ts';
+import type { Column, Kind, Schema } from '../kubectl/validate/kinds.ts';
+import { type Field, kubernetesType, listFields } from './schema.ts';
 
 /** The kinds that users create, in page order. All others are managed by the operator. */
 const USER_KINDS = [

@@ -1,7 +1,7 @@
 /** The schemas of continuous backup that several definitions share. `npm run generate` writes them below their markers. */
 
 import { DEFAULT_KEEP_FOR, MAX_REPORTED } from '../api/backup/archive.ts';
-import type { Schema } from './schema.ts';
+import type { Schema } from '../kubectl/validate/kinds.ts';
 import { schemaToYaml } from './schema-yaml.ts';
 
 const time = (description: string): Schema => ({ type: 'string', format: 'date-time', description });

@@ -3,7 +3,7 @@
  * invalid default when the policy is applied rather than when it first reaches a cluster.
  */
 import { omitUndefined } from '../api/util/omit-undefined.ts';
-import type { Schema } from './schema.ts';
+import type { Schema } from '../kubectl/validate/kinds.ts';
 import { schemaToYaml } from './schema-yaml.ts';
 
 /**

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
 import { admissionPolicies } from '../functions/policy/admission.ts';
+import { parseKinds } from '../kubectl/validate/kinds.ts';
 import { apiReference } from './api-reference.ts';
 import { withArchive } from './archive-schema.ts';
 import { buildArgocdSettings } from './argocd-settings.ts';
@@ -15,7 +16,7 @@ import { withDefaults } from './defaults-schema.ts';
 import { GUARD, withSharedExpressions } from './guard-policy.ts';
 import { withFlagRules, withOptions } from './option-schemas.ts';
 import { buildPrometheusRule } from './prometheus-rule.ts';
-import { definitions, parseKinds } from './schema.ts';
+import { definitions } from './schema.ts';
 import { generateTypes } from './schema-types.ts';
 import { withStores } from './store-schema.ts';
 

@@ -106,6 +106,7 @@ const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> 
     'program.ts',
     'commands',
     'lazy.ts',
+    'validate',
     'migration',
     'cli',
     'access',
@@ -139,6 +140,7 @@ const ISOLATED: Readonly<Record<string, readonly string[]>> = {
  */
 const LAZY: Readonly<Record<string, readonly string[]>> = {
   'kubectl/simulate/': ['functions/', 'runtime/core/', 'runtime/ports/'],
+  'kubectl/validate/': ['functions/', 'runtime/adapters/calendar.ts', 'runtime/core/pods/etcd-config.ts'],
   'kubectl/lazy.ts': [
     'runtime/adapters/calendar.ts',
     'runtime/core/defragmentation/policy.ts',

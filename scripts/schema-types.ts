@@ -2,7 +2,8 @@
 
 import { compile, type JSONSchema } from 'json-schema-to-typescript';
 import { omitUndefined } from '../api/util/omit-undefined.ts';
-import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, type Kind, kubernetesType, type Schema } from './schema.ts';
+import type { Kind, Schema } from '../kubectl/validate/kinds.ts';
+import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, kubernetesType } from './schema.ts';
 
 const capitalize = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
 const singular = (word: string): string => word.replace(/ies$/, 'y').replace(/ches$/, 'ch').replace(/s$/, '');

@@ -1,5 +1,5 @@
 import { Document, isMap, isSeq, type Range, visit } from 'yaml';
-import type { Schema } from './schema.ts';
+import type { Schema } from '../kubectl/validate/kinds.ts';
 
 /** Serializes a schema in the style of the definitions, with each leaf field on one line. */
 export const schemaToYaml = (schema: Schema): string => {

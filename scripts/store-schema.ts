@@ -5,8 +5,8 @@
  * To support another kind of store, add it to {@link KINDS} and follow the compiler errors.
  */
 import { GCS_ENDPOINT } from '../api/backup/stores.ts';
+import type { Schema } from '../kubectl/validate/kinds.ts';
 import { archiveTarget } from './archive-schema.ts';
-import type { Schema } from './schema.ts';
 import { schemaToYaml } from './schema-yaml.ts';
 
 type StoreField = {

@@ -4,8 +4,9 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { REASONS } from '../../api/reasons.ts';
+import { parseKinds } from '../../kubectl/validate/kinds.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { definitions, parseKinds } from '../../scripts/schema.ts';
+import { definitions } from '../../scripts/schema.ts';
 import { fc } from '../../test/property.ts';
 import {
   type Health,

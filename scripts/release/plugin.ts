@@ -1,9 +1,11 @@
 /** Bundles `kubectl etcd` into files that need nothing but Node.js. `npm run plugin` installs them together with Node.js. */
+
 import { chmod, copyFile, mkdir, mkdtempDisposable, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { Command } from 'commander';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { DEFINITIONS } from '../../kubectl/validate/definitions.ts';
 import { root, withoutUnusedClients } from './bundle.ts';
 
 /** The executable that kubectl runs for `kubectl etcd`. */
@@ -70,6 +72,15 @@ const apart: Plugin = {
   },
 };
 
+/** The plugin runs outside a checkout. */
+const withDefinitions: Plugin = {
+  name: 'with-definitions',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /validate\/definitions\.ts$/ }, () => ({
+      contents: `export const DEFINITIONS = ${JSON.stringify(DEFINITIONS)};`,
+    })),
+};
+
 /** Bundles one file of the page with everything that it imports. */
 const forBrowser = async (entryPoint: string): Promise<string> => {
   const { outputFiles } = await build({
@@ -88,7 +99,7 @@ export async function bundlePlugin(directory: string): Promise<string> {
   const scratch = `${file}.${process.pid}.part`;
   await mkdir(directory, { recursive: true });
   try {
-    await build({ ...bundled, entryPoints: ['kubectl/lazy.ts'], outfile: scratch });
+    await build({ ...bundled, entryPoints: ['kubectl/lazy.ts'], outfile: scratch, plugins: [withDefinitions] });
     await rename(scratch, join(directory, rulesName));
     const entryPoints = ['@kubernetes/client-node/dist/config.js'];
     await build({ ...bundled, entryPoints, outfile: scratch, plugins: [withoutUnusedClients] });

@@ -110,15 +110,15 @@ const benchCommand = async (): Promise<Measurement[]> => {
     );
     const run = async (...more: string[]): Promise<number> => {
       const started = performance.now();
-      const args = [join(root, 'scripts/policy.ts'), '--claims', 'claims', '--policies', 'policies', ...more];
+      const args = [join(root, 'kubectl/main.ts'), 'validate', '-f', 'claims', '--policies', 'policies', ...more];
       const child = spawn(process.execPath, args, { cwd: scratch, stdio: ['ignore', 'ignore', 'inherit'] });
       const [code] = await once(child, 'exit');
-      if (code !== 0) throw new Error(`npm run policy exited with ${code}`);
+      if (code !== 0) throw new Error(`kubectl etcd validate exited with ${code}`);
       return (performance.now() - started) / 1_000;
     };
     const files = `${CLUSTERS} clusters, ${POLICIES} policies`;
     return [
-      { what: `npm run policy, ${files}`, value: await run(), unit: 's' },
+      { what: `kubectl etcd validate, ${files}`, value: await run(), unit: 's' },
       { what: 'the same with --was', value: await run('--was', 'was'), unit: 's' },
     ];
   } finally {

@@ -1,5 +1,5 @@
 /**
- * Uses the real kubectl as the oracle for how the plugin and `npm run policy` read files, print them and connect. None
+ * Uses the real kubectl as the oracle for how the plugin and `kubectl etcd validate` read files, print them and connect. None
  * of this needs an API server.
  */
 import assert from 'node:assert/strict';

@@ -49,7 +49,7 @@ const bundleTests = [
   'scripts/release/{bill-of-materials,build,image-archive,plugin-files}.test.ts',
   'deploy/argocd/health.test.ts',
   'kubectl/main.test.ts',
-  'scripts/policy.test.ts',
+  'kubectl/commands/validate/command.test.ts',
 ];
 
 /** Slow unit tests, which get a process each. They start slowest first, so that no CPU is idle at the end. */

@@ -2,9 +2,9 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
+import type { Schema } from '../../kubectl/validate/kinds.ts';
 import { binaryPath, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
 import { run } from '../../scripts/lib/command.ts';
-import type { Schema } from '../../scripts/schema.ts';
 
 /** The fields of a CustomResourceDefinition that tests read. */
 export interface Definition {

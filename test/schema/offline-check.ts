@@ -1,11 +1,10 @@
-/** Compares `npm run policy`'s validation with the API server's for every object that a test creates. */
+/** Compares `kubectl etcd validate` with the API server's for every object that a test creates. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { API_VERSION } from '../../api/names.ts';
-import { createValidator } from '../../scripts/policy-schema.ts';
+import { createValidator } from '../../kubectl/validate/schema.ts';
 import type { ApiServer } from './apiserver.ts';
 
-const check = await createValidator(join(import.meta.dirname, '../..'));
+const check = createValidator();
 
 /** Only Crossplane writes these, and the tests create them under other definitions too. */
 const COMPOSED_KINDS = ['EtcdMember', 'EtcdQuorum', 'EtcdCertificateSet'];

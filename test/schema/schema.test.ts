@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { MAX_CLUSTER_NAME_LENGTH } from '../../api/names.ts';
-import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, kinds, listFields, type Schema } from '../../scripts/schema.ts';
+import type { Schema } from '../../kubectl/validate/kinds.ts';
+import { CROSSPLANE_CONDITIONS, CROSSPLANE_SPEC, kinds, listFields } from '../../scripts/schema.ts';
 import { convertXrd } from './definitions.ts';
 
 const root = join(import.meta.dirname, '../..');

@@ -6,25 +6,10 @@ import { type Reader, tryRead } from '../../cli/read.ts';
 import type { ClusterForecast } from '../../cluster/forecast.ts';
 import { ifKnown, missingIn } from '../../cluster/observed.ts';
 
-/** Stands for the default schedule, with which only the time zone can be wrong. */
-const DAILY = '0 0 * * *';
-
 /** The operator applies the rest of such an edit, and then reports that the cluster is stalled. */
-export const withScheduleCheck = async (
-  forecast: ClusterForecast,
-  { backup, defragmentation }: EtcdClusterSpec,
-): Promise<ClusterForecast> => {
-  const { computeScheduleTimes } = await import('../../lazy.ts');
-  const schedules = [
-    { field: 'backup', schedule: backup?.schedule ?? DAILY, timeZone: backup?.timeZone },
-    { field: 'defragmentation', schedule: defragmentation?.schedule ?? DAILY, timeZone: undefined },
-  ];
-  const message = schedules
-    .flatMap(({ field, schedule, timeZone }) => {
-      const times = computeScheduleTimes(schedule, timeZone, Date.parse(forecast.at));
-      return 'invalid' in times ? [`spec.${field} never runs: ${times.invalid}`] : [];
-    })
-    .join('. ');
+export const withScheduleCheck = async (forecast: ClusterForecast, spec: EtcdClusterSpec): Promise<ClusterForecast> => {
+  const { findInvalidSchedules } = await import('../../lazy.ts');
+  const message = findInvalidSchedules(spec, Date.parse(forecast.at)).join('. ');
   if (message === '') return forecast;
   return ['Changes', 'Nothing', 'New'].includes(forecast.outcome)
     ? { ...forecast, outcome: 'Stops', stops: { reason: 'ScheduleInvalid' satisfies Reason, message } }

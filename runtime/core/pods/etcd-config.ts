@@ -2,9 +2,10 @@
  * Renders etcd's configuration file from typed values. etcd silently ignores unknown keys and fails to start on a value
  * of the wrong type, so keys are chosen by minor version and values are serialized by type.
  */
+
 import { CORRUPT_CHECK_GATE, classifyFlag, extraConfig } from '../../../api/etcd-flags.ts';
 import { configEntry, configuredOptions, ETCD_OPTIONS, isValidOptionValue } from '../../../api/etcd-options.ts';
-import type { EtcdMemberOptions } from '../../../api/generated/etcdmember.gen.ts';
+import type { EtcdMemberOptions, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 
 /** The minor versions for which a configuration can be rendered. */
@@ -108,6 +109,21 @@ export const optionProblems = (options: EtcdMemberOptions): readonly string[] =>
     return found.is === 'refused' ? [`extraArgs.${flag} ${found.problem}`] : [];
   });
   return [...(invalid.length > 0 ? invalid : retentionProblems(options)), ...flags];
+};
+
+type ConfigProblem = { readonly reason: 'VersionUnsupported' | 'OptionsRefused'; readonly message: string };
+
+/** Why no configuration can be rendered for a member. */
+export const findConfigProblem = ({
+  version,
+  options = {},
+}: Pick<EtcdMemberSpec, 'version' | 'options'>): ConfigProblem | undefined => {
+  if (etcdMinor(version) === undefined) {
+    const message = `etcd ${version} is not supported: the operator cannot configure this minor version`;
+    return { reason: 'VersionUnsupported', message };
+  }
+  const [message] = optionProblems(options);
+  return message === undefined ? undefined : { reason: 'OptionsRefused', message };
 };
 
 type Value = string | number | boolean | readonly string[] | { readonly [key: string]: Value };

@@ -15,7 +15,7 @@ import { type ClusterState, majority, type Slot } from '../cluster/state.ts';
 import type { MemoryFill, Placement, Step } from '../cluster/steps.ts';
 import { surgeSize } from '../cluster/surge.ts';
 import { isAdopted, isHealthy, listedOldMembers, oldMemberStatuses } from '../takeover/state/old-members.ts';
-import { etcdMinor, optionProblems } from './etcd-config.ts';
+import { findConfigProblem } from './etcd-config.ts';
 import type { MemberConfig } from './member-config.ts';
 
 export const isTerminal = (pod: ObservedPod): boolean => pod.phase === 'Failed' || pod.phase === 'Succeeded';
@@ -182,18 +182,8 @@ export const isUnwanted = (s: ClusterState, { member }: Slot): boolean =>
   [...member.pods, ...member.volumes].every(({ deleting }) => deleting);
 
 export const checkMemberSpecs = (slots: readonly Slot[]): Step | undefined => {
-  for (const { member } of slots) {
-    if (etcdMinor(member.spec.version) === undefined) {
-      return {
-        do: 'AskHuman',
-        reason: 'VersionUnsupported',
-        message: `etcd ${member.spec.version} is not supported: the operator cannot configure this minor version`,
-      };
-    }
-    const [problem] = optionProblems(member.spec.options ?? {});
-    if (problem !== undefined) return { do: 'AskHuman', reason: 'OptionsRefused', message: problem };
-  }
-  return undefined;
+  const [problem] = slots.flatMap(({ member }) => findConfigProblem(member.spec) ?? []);
+  return problem && { do: 'AskHuman', ...problem };
 };
 
 /**

@@ -3,8 +3,8 @@
  * test/schema/bad-commits.test.ts checks that a real API server comes to the same result for each commit.
  */
 import { API_VERSION } from '../../../api/names.ts';
-import type { Schema } from '../../../scripts/schema.ts';
-import { nodesOf, ruleMistakes } from '../../../scripts/schema-rules.ts';
+import type { Schema } from '../../../kubectl/validate/kinds.ts';
+import { nodesOf, ruleMistakes } from '../../../kubectl/validate/rules.ts';
 import { type Json, ownSchemas, pruneAndDefault, validationErrors } from '../../fakes/fake-kube-schema.ts';
 
 /** The fake API server skips the patterns of quantities. */

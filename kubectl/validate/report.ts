@@ -1,7 +1,7 @@
-/** The text and JSON output of `npm run policy`. CI jobs parse the JSON, so never rename or remove its fields. */
-import { plainText } from '../api/util/plain-text.ts';
-import { pluralize } from '../api/util/pluralize.ts';
-import type { Change, Preview, Rollout } from './policy-preview.ts';
+/** The text and JSON output of `kubectl etcd validate`. CI jobs parse the JSON, so never rename or remove its fields. */
+import { plainText } from '../../api/util/plain-text.ts';
+import { pluralize } from '../../api/util/pluralize.ts';
+import type { Change, Preview, Rollout } from './preview.ts';
 
 export type Line = {
   readonly kind: string;

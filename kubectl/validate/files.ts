@@ -1,12 +1,12 @@
-/** Reads the input of `npm run policy`. */
-import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
-import { GROUP } from '../api/names.ts';
-import { LIMITED_KINDS, type LimitedKind } from '../functions/policy/limits.ts';
-import { type LoadedObject, parseObjects } from '../kubectl/files/parse.ts';
-import { decodeText, displayName, FileError, listFiles, readBytes } from '../kubectl/files/read.ts';
-import type { Mistake } from '../kubectl/files/spec-mistakes.ts';
-import { isRecord, withoutNulls } from '../kubectl/util/fields.ts';
-import type { Validator } from './policy-schema.ts';
+/** Reads the input of `kubectl etcd validate`. */
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
+import { GROUP } from '../../api/names.ts';
+import { LIMITED_KINDS, type LimitedKind } from '../../functions/policy/limits.ts';
+import { type LoadedObject, parseObjects } from '../files/parse.ts';
+import { decodeText, displayName, FileError, listFiles, readBytes } from '../files/read.ts';
+import type { Mistake } from '../files/spec-mistakes.ts';
+import { isRecord, withoutNulls } from '../util/fields.ts';
+import type { Validator } from './schema.ts';
 
 /** An object to evaluate against the policies. */
 export type Manifest = {
@@ -34,9 +34,14 @@ export type Files = {
 
 const EVALUATED_KINDS: readonly unknown[] = LIMITED_KINDS.filter((kind) => kind !== 'Scale');
 
-/** A manifest that has lost its apiVersion, or has it in the wrong case, must not pass unchecked. */
-const isOurs = ({ apiVersion, kind }: LoadedObject['value'], check: Validator): boolean =>
-  apiVersion ? String(apiVersion).split('/')[0]?.toLowerCase() === GROUP : check.hasKind(kind);
+/** Other operators have an EtcdCluster too, but not in a group that resembles ours. */
+const SIMILAR_GROUP = /cozy|etcd-?operator/i;
+
+/** A manifest that has lost its apiVersion, or has a typo in it, must not pass unchecked. */
+const isOurs = ({ apiVersion, kind }: LoadedObject['value'], check: Validator): boolean => {
+  const [group = ''] = asText(apiVersion).split('/');
+  return group.toLowerCase() === GROUP || ((group === '' || SIMILAR_GROUP.test(group)) && check.hasKind(kind));
+};
 
 /** The {@link Files} that have been read so far. */
 type Collected = {

@@ -1,10 +1,11 @@
-/** Defaults and validates the input of `npm run policy` like the API server. */
+/** Defaults and validates the input of `kubectl etcd validate` like the API server. */
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
-import { API_VERSION } from '../api/names.ts';
-import { type Mistake, quantityAdvice, versionAdvice } from '../kubectl/files/spec-mistakes.ts';
-import { isList, isRecord } from '../kubectl/util/fields.ts';
-import { definitions, type Kind, parseKinds, type Schema } from './schema.ts';
-import { ruleMistakes } from './schema-rules.ts';
+import { API_VERSION } from '../../api/names.ts';
+import { type Mistake, quantityAdvice, versionAdvice } from '../files/spec-mistakes.ts';
+import { isList, isRecord } from '../util/fields.ts';
+import { DEFINITIONS } from './definitions.ts';
+import { type Kind, parseKinds, type Schema } from './kinds.ts';
+import { ruleMistakes } from './rules.ts';
 
 /** Applies the schema's defaults to an object in place, and returns its validation errors. */
 export type Validator = ((kind: string, object: object) => Mistake[]) & {
@@ -13,8 +14,8 @@ export type Validator = ((kind: string, object: object) => Mistake[]) & {
 };
 
 /** Validates a new object against the schema of its CRD or XRD, including the CEL rules. */
-export const createValidator = async (root: string): Promise<Validator> => {
-  const texts = [...(await definitions(root))];
+export const createValidator = (): Validator => {
+  const texts = Object.entries(DEFINITIONS).filter(([path]) => /^(xrds|runtime)\//.test(path));
   const parsed = new Map<string, Kind | undefined>();
   /** Parses only this kind's definition, since parsing all of them takes a second. */
   const definitionOf = (kind: string): Kind | undefined => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { EtcdClusterSpec } from '../api/generated/etcdcluster.gen.ts';
-import type { EtcdPolicy, EtcdPolicyPatchOperation } from '../api/generated/etcdpolicy.gen.ts';
-import { INPUT_API_VERSION } from '../functions/composing/step-input.ts';
-import { clusterSpec, policy } from '../functions/policy/policy.fixture.ts';
-import { previewCluster, previewObject, previewRollout } from './policy-preview.ts';
+import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
+import type { EtcdPolicy, EtcdPolicyPatchOperation } from '../../api/generated/etcdpolicy.gen.ts';
+import { INPUT_API_VERSION } from '../../functions/composing/step-input.ts';
+import { clusterSpec, policy } from '../../functions/policy/policy.fixture.ts';
+import { previewCluster, previewObject, previewRollout } from './preview.ts';
 
 const steps = ['Policy', 'Members', 'Network', 'Tls', 'Backup', 'Status', 'Overrides'].map((kind) => ({
   apiVersion: INPUT_API_VERSION,

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
-import { MAX_FILE_BYTES } from '../kubectl/files/read.ts';
-import { readFiles } from './policy-files.ts';
-import type { Report } from './policy-report.ts';
-import { createValidator } from './policy-schema.ts';
+import { MAX_FILE_BYTES } from '../../files/read.ts';
+import { readFiles } from '../../validate/files.ts';
+import type { Report } from '../../validate/report.ts';
+import { createValidator } from '../../validate/schema.ts';
 
-const root = join(import.meta.dirname, '..');
+const root = join(import.meta.dirname, '../../..');
 
 const manifest = (kind: string, name: string, spec: string, namespace = 'shop'): string =>
   `apiVersion: etcd-operator.cozystack.io/v1alpha2\nkind: ${kind}\nmetadata: {name: ${name}, namespace: ${namespace}}\nspec: ${spec}\n`;
@@ -97,6 +97,19 @@ const FILES = {
   'twice/a.yaml': manifest('EtcdPolicy', 'any', '{mode: Enforce}'),
   'twice/b.yaml': manifest('EtcdPolicy', 'any', '{mode: Audit}'),
   'unreadable/a.yaml': '{{ if .Values.etcd }}\napiVersion: etcd-operator.cozystack.io/v1alpha2\n{{ end }}',
+  'silent/a.yaml': manifest('EtcdCluster', 'twice', '{version: 3.6.16}'),
+  'silent/b.yaml': [
+    manifest('EtcdCluster', 'twice', '{version: 3.6.16}'),
+    manifest('EtcdUser', 'user', '{clusterRef: {name: twice}, permissions: [{prefix: /a/, access: Read}]}'),
+    manifest('EtcdCluster', 'old', '{version: 3.4.30}'),
+    manifest(
+      'EtcdCluster',
+      'never',
+      '{version: 3.6.16, backup: {schedule: "0 0 30 2 *", destination: {pvc: {claimName: b}}}}',
+    ),
+    manifest('EtcdCluster', 'group', '{version: 3.6.16}').replace('cozystack', 'cozystak'),
+    manifest('EtcdCluster', 'foreign', '{size: 3}').replace(/etcd-operator.*/, 'etcd.database.coreos.com/v1beta2'),
+  ].join('---\n'),
   'unfinished/a.yaml': manifest('EtcdCluster', 'patch', '{replicas: many}'),
 };
 
@@ -111,7 +124,7 @@ before(async () => {
 after(() => rm(directory, { recursive: true }));
 
 const runWithInput = (input: string, ...args: string[]) => {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [join(root, 'scripts/policy.ts'), ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [join(root, 'kubectl/main.ts'), 'validate', ...args], {
     cwd: directory,
     input,
     encoding: 'utf8',
@@ -122,7 +135,7 @@ const runWithInput = (input: string, ...args: string[]) => {
 const run = (...args: string[]) => runWithInput('', ...args);
 
 test('the command reports how a policy affects the clusters in a directory, and what changes in waves', () => {
-  assert.deepEqual(run('--claims', 'claims', '--policies', 'next', '--was', 'was'), {
+  assert.deepEqual(run('-f', 'claims', '--policies', 'next', '--was', 'was'), {
     status: 1,
     stdout: `bank/quiet
   changes with the next edit: resources.limits.memory (3 members restart)
@@ -140,7 +153,7 @@ No Namespace object found, treated as unlabeled: bank
 });
 
 test('the JSON output includes unaffected objects, and the exit code is 0 if nothing is refused', () => {
-  const { status, stdout } = run('--claims', 'claims', '--policies', 'harmless', '-o', 'json');
+  const { status, stdout } = run('-f', 'claims', '--policies', 'harmless', '-o', 'json');
   const { objects, namespacesWithoutLabels, summary } = JSON.parse(stdout);
   assert.equal(status, 0);
   assert.deepEqual(objects[0], {
@@ -165,8 +178,28 @@ test('the JSON output includes unaffected objects, and the exit code is 0 if not
   });
 });
 
+test('without policies, it reports what the operator would only report later, and mistakes across files', () => {
+  const { status, stdout } = run('-f', 'silent');
+  assert.equal(status, 1);
+  assert.equal(
+    stdout,
+    `shop/twice
+  warning: silent/b.yaml: silent/a.yaml defines this object too, and the one that is applied last wins
+shop/user (EtcdUser)
+  warning: silent/b.yaml: EtcdCluster twice does not set spec.auth.enabled, without which no user is created
+shop/old
+  broken: etcd 3.4.30 is not supported: the operator cannot configure this minor version
+shop/never
+  broken: silent/b.yaml: spec.backup never runs: schedule "0 0 30 2 *" never matches a date
+shop/group
+  broken: silent/b.yaml:21: apiVersion must be one of "etcd-operator.cozystack.io/v1alpha2"
+6 objects, 0 policies: 0 refused, 3 broken
+`,
+  );
+});
+
 test('schema validation errors are reported with their file', () => {
-  const { status, stderr } = run('--claims', 'claims', '--policies', 'wrong');
+  const { status, stderr } = run('-f', 'claims', '--policies', 'wrong');
   assert.equal(status, 2);
   assert.deepEqual(stderr.trim().split('\n').sort(), [
     'wrong/typo.yaml:4: EtcdPolicy typo: spec.limits.replica is an unknown field',
@@ -177,18 +210,18 @@ test('schema validation errors are reported with their file', () => {
 });
 
 test('the exit code is 2 for a directory without policies, and for a missing option', () => {
-  const without = run('--claims', 'claims', '--policies', 'unfinished');
+  const without = run('-f', 'claims', '--policies', 'unfinished');
   assert.deepEqual(
     [without.status, without.stderr],
     [2, 'unfinished: no EtcdPolicy found; pass the directory that contains your policies\n'],
   );
-  const missing = run('--claims', 'claims');
+  const missing = run('--policies', 'next');
   assert.equal(missing.status, 2);
-  assert.match(missing.stderr, /--policies/);
+  assert.match(missing.stderr, /-f PATH/);
 });
 
 test('every file that kubectl would apply is evaluated, with the values that kubectl reads', () => {
-  const { status, stdout } = run('--claims', 'formats', '--policies', 'next', '-o', 'json');
+  const { status, stdout } = run('-f', 'formats', '--policies', 'next', '-o', 'json');
   assert.deepEqual(
     (JSON.parse(stdout) as Report).objects.map(({ name, refused, broken }) => [name, Object.keys(refused), broken]),
     ['json', 'stream-1', 'stream-2', 'utf16', 'listed', 'yaml-1-1'].map((name) => [name, ['free'], []]),
@@ -197,7 +230,7 @@ test('every file that kubectl would apply is evaluated, with the values that kub
 });
 
 test('a misspelled kind or version in our API group is reported as broken, and is an error among the policies', () => {
-  const claims = run('--claims', 'mistyped', '--policies', 'harmless', '-o', 'json');
+  const claims = run('-f', 'mistyped', '--policies', 'harmless', '-o', 'json');
   assert.deepEqual(
     (JSON.parse(claims.stdout) as Report).objects.map(({ broken }) => broken),
     [
@@ -210,27 +243,27 @@ test('a misspelled kind or version in our API group is reported as broken, and i
     ],
   );
   assert.equal(claims.status, 1);
-  const policies = run('--claims', 'claims', '--policies', 'mistyped-policy');
+  const policies = run('-f', 'claims', '--policies', 'mistyped-policy');
   assert.equal(policies.status, 2);
   assert.match(policies.stderr, /^mistyped-policy\/a\.yaml:7: .* has no kind "ETCDPolicy"/);
 });
 
 test('the exit code is 2 if there is nothing to evaluate', () => {
-  const { status, stderr } = run('--claims', 'empty', '--policies', 'harmless');
+  const { status, stderr } = run('-f', 'empty', '--policies', 'harmless');
   assert.equal(status, 2);
   assert.match(stderr, /^empty: no EtcdCluster/);
 });
 
 test('a path may be a file or stdin', () => {
-  const { status, stdout } = runWithInput(asJson('piped'), '--claims', '-', '--policies', 'harmless/any.yaml');
+  const { status, stdout } = runWithInput(asJson('piped'), '-f', '-', '--policies', 'harmless/any.yaml');
   assert.deepEqual([status, stdout.split('\n').at(-2)], [0, '1 object, 1 policy: 0 refused, 0 broken']);
 });
 
 test('text from the files neither controls the terminal nor forges a line', () => {
   const results = [
-    run('--claims', 'escapes', '--policies', 'harmless'),
-    run('--claims', 'escapes', '--policies', 'harmless', '-o', 'json'),
-    run('--claims', 'claims', '--policies', 'escapes-policy'),
+    run('-f', 'escapes', '--policies', 'harmless'),
+    run('-f', 'escapes', '--policies', 'harmless', '-o', 'json'),
+    run('-f', 'claims', '--policies', 'escapes-policy'),
   ];
   assert.deepEqual(
     results.map(({ status }) => status),
@@ -242,7 +275,7 @@ test('text from the files neither controls the terminal nor forges a line', () =
   }
 });
 
-const check = await createValidator(root);
+const check = createValidator();
 
 test("other tools' files in a directory are ignored, whatever their size, encoding or syntax", async () => {
   const { manifests, unreadable } = await readFiles(join(directory, 'mixed'), check);

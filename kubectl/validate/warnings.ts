@@ -1,11 +1,9 @@
 /** Evaluates the admission policies that warn about a new object. With GitOps, nobody sees the API server's warnings. */
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { parseAllDocuments } from 'yaml';
-import { parse } from '../functions/policy/cel.ts';
-import { toCel } from './schema-rules.ts';
 
-export const WARNING_POLICIES = ['deploy/runtime/mistake-policy.yaml', 'deploy/runtime/size-policy.yaml'];
+import { parseAllDocuments } from 'yaml';
+import { parse } from '../../functions/policy/cel.ts';
+import { DEFINITIONS } from './definitions.ts';
+import { toCel } from './rules.ts';
 
 type AdmissionPolicy = {
   readonly matchConstraints: { readonly resourceRules: readonly { readonly resources: readonly string[] }[] };
@@ -39,10 +37,10 @@ const compile = ({ matchConstraints, variables = [], validations }: AdmissionPol
   };
 };
 
-export const createWarner = async (root: string): Promise<Warner> => {
-  const texts = await Promise.all(WARNING_POLICIES.map((path) => readFile(join(root, path), 'utf8')));
-  const policies = texts
-    .flatMap((text) => parseAllDocuments(text).map((document) => document.toJS()))
+export const createWarner = (): Warner => {
+  const policies = Object.entries(DEFINITIONS)
+    .flatMap(([path, text]) => (path.startsWith('deploy/') ? parseAllDocuments(text) : []))
+    .map((document) => document.toJS())
     .flatMap(({ kind, spec }) => (kind === 'ValidatingAdmissionPolicy' ? compile(spec) : []));
   return (kind, spec) => policies.flatMap((warn) => warn(kind, spec));
 };

@@ -1,4 +1,5 @@
-/** Runs the pull request job of docs/guides/gitops.md with the release's archive, outside the checkout. */
+/** Runs the pull request job of docs/guides/gitops.md with the bundled plugin, outside the checkout. */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -11,7 +12,8 @@ import { parse } from 'yaml';
 import { API_VERSION } from '../../api/names.ts';
 import { binaryPath, builds, ensureBuilds } from '../../scripts/lib/builds.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { checkArchive, checkArchiveName } from '../../scripts/release/check-archive.ts';
+import { bundlePlugin } from '../../scripts/release/plugin.ts';
+import { schemaArchive, schemaArchiveName } from '../../scripts/release/schema-archive.ts';
 
 const page = await readFile(join(root, 'docs/guides/gitops.md'), 'utf8');
 const section = page.slice(page.indexOf('## Check a pull request'));
@@ -31,21 +33,27 @@ const commit = (spec: object): Promise<void> =>
 const shell = (script: string) => {
   const crossplane = binaryPath(builds.crossplaneCli, 'crossplane');
   const PATH = [dirname(process.execPath), dirname(crossplane), process.env.PATH].join(delimiter);
-  const env = { PATH, HOME: directory, RELEASE: pathToFileURL(directory).href };
+  const env = { PATH, HOME: directory, RELEASE: pathToFileURL(directory).href, VERSION: 'v1' };
   return spawnSync('sh', ['-ec', script], { cwd: join(directory, 'repository'), env, encoding: 'utf8' });
 };
 
 const runJob = () => {
   const { steps } = parse(/```yaml\n(.*?)```/s.exec(section)?.[1] ?? '').jobs.etcd as { steps: { run?: string }[] };
-  return shell(steps.flatMap(({ run }) => run ?? []).join('\n'));
+  return shell(['rm -rf plugin', ...steps.flatMap(({ run }) => run ?? [])].join('\n'));
 };
 
 before(async () => {
   await ensureBuilds([builds.crossplaneCli]);
-  directory = await mkdtemp(join(tmpdir(), 'check-archive-'));
-  await writeFile(join(directory, checkArchiveName), await checkArchive());
+  directory = await mkdtemp(join(tmpdir(), 'pull-request-'));
+  await writeFile(join(directory, schemaArchiveName), await schemaArchive());
   await mkdir(join(directory, 'repository/etcd'), { recursive: true });
   await cp(join(root, 'deploy/policy/baseline.yaml'), join(directory, 'repository/policies/baseline.yaml'));
+  // The release's archive has the same code in one file with Node.js, which test/release checks.
+  await bundlePlugin(join(directory, 'bundle'));
+  const packed = shell(
+    `tar -xzf ../${schemaArchiveName}; tar -czf ../kubectl-etcd-v1-linux-amd64.tar.gz -C ../bundle .`,
+  );
+  assert.equal(packed.status, 0, packed.stderr);
 });
 after(() => rm(directory, { recursive: true }));
 

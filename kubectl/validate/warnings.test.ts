@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { createWarner } from './policy-warnings.ts';
+import { createWarner } from './warnings.ts';
 
-const warn = await createWarner(join(import.meta.dirname, '..'));
+const warn = createWarner();
 
 for (const [spec, warning] of [
   [{ resources: { limits: { memory: '512m' } } }, /spec\.resources has less than 1Mi/],

@@ -1,18 +1,19 @@
 /** Previews offline what policies would do to an EtcdCluster before they are applied. */
 
-import type { EtcdMember } from '../api/generated/etcdmember.gen.ts';
-import type { EtcdPolicy } from '../api/generated/etcdpolicy.gen.ts';
-import type { EtcdQuorum } from '../api/generated/etcdquorum.gen.ts';
-import { restartRelevantSpec } from '../api/restart-part.ts';
-import { equalJson } from '../api/util/equal-json.ts';
-import { QUORUM_KEY } from '../functions/composing/cluster-state.ts';
-import type { Struct } from '../functions/composing/protocol.ts';
-import { changedFields, evaluatePolicies } from '../functions/policy/decide.ts';
-import type { PolicyContribution } from '../functions/policy/effective.ts';
-import type { LimitedKind } from '../functions/policy/limits.ts';
-import { matchesNamespace } from '../functions/policy/match.ts';
-import { type ClusterInNamespace, joinWaves, type Rendered, render } from '../functions/policy/pipeline.ts';
-import { findViolations } from '../functions/policy/violations.ts';
+import type { EtcdMember } from '../../api/generated/etcdmember.gen.ts';
+import type { EtcdPolicy } from '../../api/generated/etcdpolicy.gen.ts';
+import type { EtcdQuorum } from '../../api/generated/etcdquorum.gen.ts';
+import { restartRelevantSpec } from '../../api/restart-part.ts';
+import { equalJson } from '../../api/util/equal-json.ts';
+import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
+import type { Struct } from '../../functions/composing/protocol.ts';
+import { changedFields, evaluatePolicies } from '../../functions/policy/decide.ts';
+import type { PolicyContribution } from '../../functions/policy/effective.ts';
+import type { LimitedKind } from '../../functions/policy/limits.ts';
+import { matchesNamespace } from '../../functions/policy/match.ts';
+import { type ClusterInNamespace, joinWaves, type Rendered, render } from '../../functions/policy/pipeline.ts';
+import { findViolations } from '../../functions/policy/violations.ts';
+import { findConfigProblem } from '../../runtime/core/pods/etcd-config.ts';
 
 /** Messages keyed by policy name. */
 type ByPolicy = { readonly [policy: string]: string };
@@ -24,7 +25,7 @@ export type Preview = {
   readonly refused: ByPolicy;
   /** What Audit policies would reject and set if they were enforced. */
   readonly audited: { readonly refused: ByPolicy; readonly given: ByPolicy };
-  /** Which patches fail, and why. */
+  /** Which patches fail, or why the cluster would not start. */
   readonly broken: readonly string[];
 };
 
@@ -52,7 +53,7 @@ export const previewCluster = (
     exists: true,
   });
   const { given = {}, violations = {}, audited = {} } = status;
-  const broken = brokenPatches(steps, etcdCluster, policies);
+  const broken = findProblems(steps, etcdCluster, policies);
   return {
     given,
     refused: pickPolicies(violations, policyNames(policies, 'Enforce')),
@@ -68,12 +69,19 @@ export const previewCluster = (
 /** Drops the limits, because a rejected spec would hide the effect of patches on its objects. */
 const withoutLimits = ({ spec: { limits: _, ...spec }, ...policy }: EtcdPolicy): EtcdPolicy => ({ ...policy, spec });
 
-const brokenPatches = (
+/** What the function or the controller would refuse once the API server has accepted it. */
+const problemsOf = ({ problems, refusal, objects }: Rendered): readonly string[] => {
+  const member = (Object.values(objects) as EtcdMember[]).find(({ kind }) => kind === 'EtcdMember');
+  const refused = refusal ?? (member && findConfigProblem(member.spec));
+  return problems.length > 0 || refused === undefined ? problems : [refused.message];
+};
+
+const findProblems = (
   steps: readonly Struct[],
   etcdCluster: ClusterInNamespace,
   policies: readonly EtcdPolicy[],
 ): readonly string[] => {
-  const { problems } = render(steps, etcdCluster, policies.map(withoutLimits));
+  const problems = problemsOf(render(steps, etcdCluster, policies.map(withoutLimits)));
   const isAudited = ({ spec }: EtcdPolicy): boolean => spec.mode === 'Audit' && spec.patches !== undefined;
   if (!policies.some(isAudited)) return problems;
   const enforced = policies.map(withoutLimits).map((policy) => ({

@@ -2,11 +2,11 @@
  * Evaluates what Kubernetes adds to JSON Schema: CEL rules and the uniqueness of list items. The tests in test/schema
  * compare the results with a real API server's.
  */
-import { sortedJson } from '../api/util/sorted-json.ts';
-import { type Expression, parse } from '../functions/policy/cel.ts';
-import type { Mistake } from '../kubectl/files/spec-mistakes.ts';
-import { isList, isRecord } from '../kubectl/util/fields.ts';
-import type { Schema } from './schema.ts';
+import { sortedJson } from '../../api/util/sorted-json.ts';
+import { type Expression, parse } from '../../functions/policy/cel.ts';
+import type { Mistake } from '../files/spec-mistakes.ts';
+import { isList, isRecord } from '../util/fields.ts';
+import type { Schema } from './kinds.ts';
 
 type Node = {
   readonly schema: Schema;
