@@ -110,10 +110,12 @@ const fatal = (response: RunFunctionResponse): string | undefined =>
   response.results?.find(({ severity }) => severity === 'Fatal')?.message;
 
 /**
- * The steps that render from the effective spec. `Policy` computes that spec, and the other two operate on objects that
+ * The steps that render from the effective spec. `Policy` computes that spec, and the others operate on objects that
  * these steps have composed.
  */
-const clusterSteps = stepNames.filter((step) => !['Policy', 'Certificates', 'Overrides'].includes(step));
+const clusterSteps = stepNames.filter(
+  (step) => !['Policy', 'Certificates', 'Overrides', 'CurrentStatus'].includes(step),
+);
 
 describe('every step', () => {
   for (const step of clusterSteps) {

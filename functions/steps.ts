@@ -9,6 +9,7 @@ import { findForgotten, withForgotten } from './objects/forgotten.ts';
 import { composePolicy } from './policy/compose.ts';
 import { composeOverrides } from './policy/overrides.ts';
 import { composeStatus } from './status/compose.ts';
+import { composeCurrentStatus } from './status/current-status.ts';
 import { composeTls } from './tls/compose.ts';
 import { composeCertificates } from './tls/compose-certificates.ts';
 
@@ -22,6 +23,7 @@ const steps = {
   Backup: composeBackup,
   Status: composeStatus,
   Overrides: composeOverrides,
+  CurrentStatus: composeCurrentStatus,
 } as const satisfies { readonly [kind: string]: Compose };
 
 export type StepName = keyof typeof steps;
@@ -39,6 +41,7 @@ export const stepOf = (request: RunFunctionRequest): StepName | undefined => {
 export const compose: Compose = (request) => {
   const step = stepOf(request);
   if (step === 'Policy') return findForgotten(request, steps[step]);
+  if (step === 'CurrentStatus') return steps[step](request);
   if (step !== undefined) return steps[step](withForgotten(request));
   const { apiVersion, kind } = stepInput(request);
   return respond(request, {

@@ -104,3 +104,7 @@ spec:
                 reason: {{ $condition.Reason | default "NotReported" | toJson }}
                 message: {{ toJson $condition.Message }}
               {{- end }}
+    # Without this step, an edit that arrives while Crossplane reconciles the App gets the Ready of the previous spec.
+    - step: current-status
+      functionRef: {name: function-etcd}
+      input: {apiVersion: functions.etcd-operator.cozystack.io/v1alpha1, kind: CurrentStatus}

@@ -249,3 +249,29 @@ spec:
               description: >-
                 Version of the contract between the Composition and the function. Newer packages still support older
                 versions, so upgrading the package changes no running cluster.
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: currentstatuses.functions.etcd-operator.cozystack.io
+spec:
+  group: functions.etcd-operator.cozystack.io
+  scope: Namespaced
+  names:
+    kind: CurrentStatus
+    listKind: CurrentStatusList
+    plural: currentstatuses
+    singular: currentstatus
+    categories: [crossplane]
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: The last step of your own Composition. It keeps Crossplane from reporting Ready for an edit that no step has seen.
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}

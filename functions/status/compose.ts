@@ -7,7 +7,7 @@ import { type ConditionType, PROJECTED_CONDITIONS } from '../../api/conditions.t
 import type { EtcdCertificateSet } from '../../api/generated/etcdcertificateset.gen.ts';
 import type { EtcdClusterStatus } from '../../api/generated/etcdcluster.gen.ts';
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
-import { API_VERSION, memberSelector, peerServiceName } from '../../api/names.ts';
+import { memberSelector, peerServiceName } from '../../api/names.ts';
 import { takenNamesRefusal } from '../../api/ownership.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
@@ -38,6 +38,7 @@ import { handleRenderErrors, respond } from '../composing/response.ts';
 import { hasMembers, isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
 import { checkNames, withNameCheck } from '../composing/taken-names.ts';
+import { withResourceVersion } from './current-status.ts';
 import { findObjectProblems } from './object-problems.ts';
 import { withSources } from './sources.ts';
 import { type Outcome, recordSpecChanges } from './spec-changes.ts';
@@ -147,24 +148,12 @@ const outcomeOf = (conditions: readonly Condition[], ready: Ready): Outcome => {
     : { outcome: 'InProgress' };
 };
 
-/**
- * The desired EtcdCluster. Crossplane merges in the conditions from its cache, which often lacks its own last write, so
- * stale conditions could reappear, such as Ready=True in the middle of a change. Including the cached `resourceVersion`
- * makes that write fail with a conflict, and Crossplane reads the object again (see
- * docs/design/crossplane.md#stale-status-writes).
- */
-const desiredCluster = ({ observed, desired }: RunFunctionRequest, status: ProjectedStatus): object => {
-  const before = asRecord(desired?.composite?.resource);
+const desiredCluster = (request: RunFunctionRequest, status: ProjectedStatus): object => {
+  const before = withResourceVersion(request);
   // A later step may replace the stall that this one has reported.
   const { stalledBy: _, ...earlier } = asRecord(before.status);
-  const { resourceVersion } = asRecord(asRecord(observed?.composite?.resource).metadata);
   return {
-    apiVersion: API_VERSION,
-    kind: 'EtcdCluster',
     ...before,
-    ...omitUndefined({
-      metadata: isNonEmptyString(resourceVersion) ? { ...asRecord(before.metadata), resourceVersion } : undefined,
-    }),
     status: { ...earlier, ...status },
   };
 };

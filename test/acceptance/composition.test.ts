@@ -14,6 +14,7 @@ import { installPlatform } from './platform.ts';
 
 const NAME = 'orders';
 const APP = `apps.platform.example.org/${NAME}`;
+const APPS = { group: 'platform.example.org', version: 'v1alpha1', plural: 'apps', kind: 'App', namespaced: true };
 
 const getApp = async (ns: TestNamespace): Promise<{ status?: { conditions?: EtcdClusterCondition[] } }> =>
   JSON.parse(await ns.kubectl(['get', APP, '-o', 'json']));
@@ -52,14 +53,13 @@ const READINESS = `{.spec.etcd.version} {.metadata.generation} {${READY}.status}
 
 const commitMissingVersion = async (ns: TestNamespace): Promise<void> => {
   const before = uidsOf(await podsOf(ns, NAME));
-  // Crossplane stamps a reconcile that is under way with the generation of an edit that arrives meanwhile.
-  await eventually('Crossplane is done with the App', async () => {
-    const written = await getApp(ns);
-    await pause(5_000);
-    assert.deepEqual(await getApp(ns), written);
-  });
   const watching = ns.kubectl(['get', APP, '--watch', '--request-timeout=20s', `--output=jsonpath=${READINESS}`]);
-  await editEtcd(ns, { version: '3.6.99' });
+  await pause(2_000);
+  // The edit of the annotation starts a reconcile, during which the commit arrives.
+  const app = { resource: APPS, namespace: ns.namespace, name: NAME };
+  await ns.kube.mergePatch(app, { metadata: { annotations: { 'example.org/touched': 'true' } } });
+  await pause(20);
+  await ns.kube.mergePatch(app, { spec: { etcd: { version: '3.6.99' } } });
   assert.doesNotMatch(await watching, /^3\.6\.99 (\d+) True \1$/m, 'the App was Ready for the bad commit');
   await appHas(ns, 'Stalled', {
     status: 'True',

@@ -42,13 +42,12 @@ test(
       t.after(() => child.kill());
     }
 
-    const [render = '', validate = '', plan = '', patch = '', renderCluster = ''] = blocks('sh');
+    const [list = '', render = '', validate = '', plan = '', patch = '', renderCluster = ''] = blocks('sh');
+    await terminal.run(`${list.replace('{name: function-etcd}', `{name: function-etcd, ${annotations(9444)}}`)}\ntrue`);
     await terminal.type(render, /^$/);
     await terminal.type(validate, /2 objects, 1 policy: 0 refused, 0 broken/);
     await terminal.type(patch, /^$/);
-    const { output, code } = await terminal.run(
-      renderCluster.replace('{name: function-etcd}', `{name: function-etcd, ${annotations(9444)}}`),
-    );
+    const { output, code } = await terminal.run(renderCluster);
     assert.equal(code, 0, output);
     const objects = parseAllDocuments(output).map((document) => document.toJS());
     assert.deepEqual(objects.find(({ metadata }) => metadata.name === 'demo-inventory')?.data, { version: '3.6.16' });
