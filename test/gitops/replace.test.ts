@@ -18,7 +18,9 @@ test(
     t.after(() => repository.remove());
     const sync = async (message: string, spec: Partial<EtcdClusterSpec>): Promise<void> => {
       const cluster = etcdCluster('demo', { replicas: 1, tls: { managed: true }, auth: { enabled: true }, ...spec });
-      const metadata = { ...cluster.metadata, annotations: { 'argocd.argoproj.io/sync-options': 'Replace=true' } };
+      // Argo CD has no record of what it last applied, so it would not notice a commit that only removes a field.
+      const annotations = { 'argocd.argoproj.io/sync-options': 'Replace=true', 'example.org/commit': message };
+      const metadata = { ...cluster.metadata, annotations };
       await repository.synced(
         await repository.commit({ 'demo.yaml': stringify({ ...cluster, metadata }) }, message),
         WAIT,
