@@ -13,7 +13,7 @@ import { isAction, type Step, type StepOf } from '../cluster/steps.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
 import { evidenceFor, isExcused } from './blame.ts';
 import { findHarms, type Harm } from './harm.ts';
-import { type Experiment, hasSide, type Trial } from './state/experiment.ts';
+import { type Experiment, hasSide, otherHalfOf, type Trial } from './state/experiment.ts';
 import {
   isCreatedWithUpdate,
   type MetadataChange,
@@ -24,7 +24,6 @@ import { runsRevision } from './state/revision.ts';
 import type { Failure, Rollout } from './state/rollout.ts';
 import { canaryState } from './state/rollout.ts';
 import { isWatched, soakEnd } from './state/soak.ts';
-import { metadataHash } from './state/template-metadata.ts';
 
 const MAX_CAUSE_LENGTH = 600;
 
@@ -99,10 +98,10 @@ const suspect = (
 
 const conclude = (experiment: Experiment, suspicion: Suspicion): Step => {
   const { withBothRevisions: _, ...failure } = suspicion;
-  const mayBeMetadata = experiment.field === 'trial' && START_FAILURES.includes(failure.reason);
+  const metadata = START_FAILURES.includes(failure.reason) ? otherHalfOf(experiment) : undefined;
   return isExcused(experiment, suspicion)
     ? tryAgain(experiment, failure, `the new settings may not have caused ${failure.reason} on ${failure.member}`)
-    : recordFailure(experiment, { ...failure, ...(mayBeMetadata && { metadata: metadataHash(experiment.update) }) });
+    : recordFailure(experiment, { ...failure, ...omitUndefined({ metadata }) });
 };
 
 /** Watches the failed member with its previous settings until it is healthy again, or cannot run with them at all. */

@@ -69,6 +69,11 @@ const KNOWN: Readonly<Record<string, Sequence>> = {
     ...three(['killEtcd', 115, 2], mistake(/never serves/, 50), ['killEtcd', 215, 46]),
     shape: { replicas: 5, isInMemory: false },
   },
+  'a good label on a stand-in that a bad limit evicts': {
+    ...three(mistake(EVICTION, 42), ['label', 94, 70]),
+    shape: { replicas: 3, isInMemory: true },
+    version: '3.6.16',
+  },
   'a restore together with a typo': three(['restore', 0, 0], mistake(CRASH, 0)),
   'an upgrade of one member together with a bad limit': one(mistake(EVICTION, 42), ['upgrade', 0, 42]),
   'a deleted member while its Pod is refused': three(mistake(/^tolerations/, 46), ['deleteObject', 199, 0]),

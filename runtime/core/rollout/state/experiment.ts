@@ -8,7 +8,7 @@ import type { Instant } from '../../cluster/fact.ts';
 import type { Observed, ObservedMember } from '../../cluster/observed.ts';
 import { type RevisionSlot, runsRevision } from './revision.ts';
 import { isWatched, soakEnd } from './soak.ts';
-import { forMember, metadataRecord } from './template-metadata.ts';
+import { forMember, metadataHash, metadataRecord } from './template-metadata.ts';
 
 export type Trial = NonNullable<EtcdQuorumStatus['trial']>;
 
@@ -24,6 +24,23 @@ export type Experiment = Revisions & {
   readonly field: 'trial' | 'metadataTrial';
   /** The record of this update revision. It is empty until something has been recorded. */
   readonly trial: Trial;
+};
+
+/** Identifies the part of the member's spec that the experiment is not about, but that a new Pod gets too. */
+export const otherHalfOf = ({ field, update }: Pick<Experiment, 'field' | 'update'>): string =>
+  field === 'trial' ? metadataHash(update) : update.restartHash;
+
+/**
+ * A record is about one update, so any edit starts again with an empty one. So does an edit of the other half, if that may
+ * have caused the failure.
+ */
+export const startExperiment = (revisions: Revisions, field: Experiment['field'], recorded?: Trial): Experiment => {
+  const { update } = revisions;
+  const restartHash = field === 'trial' ? update.restartHash : metadataHash(update);
+  const blamed = recorded?.failure?.metadata;
+  const isCurrent =
+    recorded?.restartHash === restartHash && (blamed === undefined || blamed === otherHalfOf({ field, update }));
+  return { ...revisions, field, trial: isCurrent ? recorded : { restartHash, members: [] } };
 };
 
 type Side = keyof Revisions;

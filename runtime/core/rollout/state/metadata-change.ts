@@ -5,9 +5,9 @@
 
 import { servedMetadata } from '../../../../api/served-settings.ts';
 import type { Observed, ObservedMember } from '../../cluster/observed.ts';
-import { type Experiment, findWatched, hasSide, pendingSoakEnd, type Trial } from './experiment.ts';
+import { type Experiment, findWatched, hasSide, pendingSoakEnd, startExperiment, type Trial } from './experiment.ts';
 import type { RevisionSlot } from './revision.ts';
-import { forMember, type Metadata, metadataHash, metadataRecord } from './template-metadata.ts';
+import { forMember, type Metadata, metadataRecord } from './template-metadata.ts';
 
 export type MetadataChange = Experiment & {
   /** `Promoted` lasts until a Pod has been created with the new metadata and serves, because some acts only then. */
@@ -50,10 +50,7 @@ export const findMetadataChange = (observed: Observed, slots: readonly RevisionS
     })[0];
   const revisions = compareWith(served.metadata) ?? (served.previousMetadata && compareWith(served.previousMetadata));
   if (revisions === undefined) return undefined;
-  const hash = metadataHash(revisions.update);
-  const recorded = metadataTrial as Trial | undefined;
-  const trial = recorded?.restartHash === hash ? recorded : { restartHash: hash, members: [] };
-  const experiment = { ...revisions, field: 'metadataTrial', trial } as const;
+  const experiment = startExperiment(revisions, 'metadataTrial', metadataTrial as Trial | undefined);
   return { ...experiment, state: findState(experiment, slots, observed) };
 };
 

@@ -9,11 +9,10 @@ import { omitUndefined } from '../../../../api/util/omit-undefined.ts';
 import type { Instant } from '../../cluster/fact.ts';
 import type { Observed, ObservedMember } from '../../cluster/observed.ts';
 import { exceededCpuLimit } from './cpu-limit.ts';
-import { type Experiment, pendingSoakEnd, type Revisions, type Trial } from './experiment.ts';
+import { type Experiment, pendingSoakEnd, type Revisions, startExperiment, type Trial } from './experiment.ts';
 import { lacksNewInput } from './inputs.ts';
 import type { RevisionSlot } from './revision.ts';
 import { runsRevision, usesTlsAlike, withCurrentRevision } from './revision.ts';
-import { metadataHash } from './template-metadata.ts';
 
 /** A member that gets the update revision before it is promoted, and its state when it was chosen. */
 export type Canary = Trial['members'][number];
@@ -107,13 +106,7 @@ export const findRollout = (
   const changed = slots.find(({ member }) => !member.deleting && member.restartHash !== served?.restartHash);
   if (served === undefined || changed === undefined || clusterID === undefined) return undefined;
   const revisions = { current: withCurrentRevision(observed, changed, served), update: changed.member };
-  // The record is about one update revision, so any edit starts again from Pending.
-  const { restartHash } = changed.member;
-  const blamed = recorded?.failure?.metadata;
-  const isCurrent =
-    recorded?.restartHash === restartHash && (blamed === undefined || blamed === metadataHash(changed.member));
-  const trial = isCurrent ? recorded : { restartHash, members: [] };
-  const experiment = { ...revisions, field: 'trial', trial } as const;
+  const experiment = startExperiment(revisions, 'trial', recorded);
   return { ...experiment, ...findState(observed, experiment, slots, clusterID) };
 };
 
