@@ -60,8 +60,7 @@ export const REASONS = {
     'This EtcdCluster cannot resume from the retained volumes of a deleted one with the same name. The message explains what to change in the spec, or how to delete the old data.',
   VolumesRetained:
     'The EtcdCluster was deleted and its volumes are retained for now. Reapply the same EtcdCluster to get its data back, or delete the volumes.',
-  LeaderMoved:
-    'The operator transferred leadership to another member for the reason in the message. No action is needed.',
+  LeaderMoved: 'Leadership has moved to another member for the reason in the message. No action is needed.',
   Downgrading:
     'etcd is migrating its data for the lower version, after which members are downgraded one at a time. Wait, or revert spec.version to cancel.',
   RestartDeferred:

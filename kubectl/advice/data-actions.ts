@@ -121,8 +121,8 @@ export const expandVolume: ActionBuilder = (subject, kubectl) =>
 
 const checkGrowth: ActionBuilder = ({ cluster }, kubectl) => [
   inspect(
-    `writes still work. Check how full ${cluster} is and how fast it is growing; if it grows slowly, the remaining steps are not urgent`,
-    kubectl('etcd ui'),
+    `writes still work. Check how full ${cluster} is, and again in a few minutes; if it grows slowly, the remaining steps are not urgent`,
+    kubectl(`get etcdcluster ${cluster}`),
   ),
 ];
 

@@ -413,4 +413,6 @@ export const severity = (
   { state, serving }: { readonly state: State; readonly serving?: boolean },
   phase: string | undefined,
 ): number =>
-  phase === 'QuorumLost' ? -1 : STATES.indexOf(state) + (serving === false && state !== 'Paused' ? 0 : STATES.length);
+  phase === 'QuorumLost'
+    ? -1
+    : STATES.indexOf(state) + (serving === false && state !== 'Paused' && state !== 'Deleting' ? 0 : STATES.length);

@@ -52,7 +52,7 @@ const PROBLEMS: {
     CertificatesValid: ['False CertificateNotIssued', 'False CertManagerNotInstalled'],
     BackupHealthy: ['False BackupFailed', 'Unknown ScheduleSuspended'],
     ExternalServiceReady: ['False ExternalNameMissing', 'Unknown ExternalClientsNotAllowed'],
-    PolicyCompliant: ['False PolicyViolated'],
+    PolicyCompliant: ['False PolicyBroken'],
     Exposed: ['True PeersUnprotected', 'Unknown IssuerShared'],
   },
   EtcdQuorum: {
@@ -203,6 +203,7 @@ describe('no action is needed', () => {
     { BackupHealthy: 'Unknown BackupNotConfigured' },
     { ExternalServiceReady: 'Unknown ExternalServiceNotConfigured' },
     { PolicyCompliant: 'Unknown PolicyMissing' },
+    { PolicyCompliant: 'False PolicyViolated' },
     { PlacementHealthy: 'Unknown PlacementUnknown' },
     { Exposed: 'Unknown NotReported', CertificatesValid: 'Unknown NotReported' },
     { Progressing: 'False AdoptedInPlace', SecurityEnforced: 'Unknown AdoptedInPlace' },

@@ -37,8 +37,8 @@ const CHECKS: Readonly<Record<ClusterConditionType, Check>> = {
     harmless: ['AuthNotEnforced', 'TLSNotEnforced'],
   },
   ExternalServiceReady: { normal: 'True' },
-  // Running without any EtcdPolicy is a valid choice for an installation, and changes nothing for the cluster.
-  PolicyCompliant: { normal: 'True', harmless: ['PolicyMissing'] },
+  // Running without any EtcdPolicy is a valid choice, and a violation that is only audited changes nothing for the cluster.
+  PolicyCompliant: { normal: 'True', harmless: ['PolicyMissing', 'PolicyViolated'] },
   PlacementHealthy: { normal: 'True' },
 };
 

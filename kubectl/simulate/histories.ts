@@ -101,7 +101,7 @@ const buildEdit = (
   patch: object,
 ): SpecEdit => {
   const command = kubectl(`patch etcdcluster ${observed.name} --type ${type} -p ${shellQuote(JSON.stringify(patch))}`);
-  if (keptBy !== undefined) return { purpose: `${purpose} in Git, because ${keptBy} manages the EtcdCluster`, line };
+  if (keptBy !== undefined) return { purpose: `${purpose} in the manifest that ${keptBy} applies`, line };
   return ifKnown(observed.etcdCluster) === undefined ? { purpose, line } : { purpose, line, command };
 };
 

@@ -6,6 +6,7 @@
 import type { EtcdQuorumStatus } from '../../api/generated/etcdquorum.gen.ts';
 import { hasTrait } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
+import { isLeader } from '../core/cluster/state.ts';
 import { isAction } from '../core/cluster/steps.ts';
 import type { Decision } from '../core/plan.ts';
 import { certificatesCondition } from '../core/report/certificate-report.ts';
@@ -35,6 +36,8 @@ export type StatusState = {
   reportedProblems: Set<string>;
   /** The reasons of cluster-wide problems that already have an Event. */
   reportedClusterProblems: Set<string>;
+  /** The last member that was seen to lead. */
+  leader?: string | undefined;
 };
 
 export const clusterReference = ({ clusterState }: Decision): EventTarget | undefined => {
@@ -109,6 +112,18 @@ const recordClusterProblemEvents = (
   state.reportedClusterProblems = new Set(problems.keys());
 };
 
+/** The operator moves leadership before it stops a member, and that step has its own Event. */
+const recordElection = (ctx: ControllerContext, decision: Decision, state: StatusState): void => {
+  const s = decision.clusterState;
+  const leader = s.occupied.find((slot) => isLeader(s, slot))?.member.name;
+  const previous = s.occupied.find(({ member }) => member.name === state.leader);
+  const etcdCluster = clusterReference(decision);
+  state.leader = leader ?? state.leader;
+  if (leader === undefined || leader === previous?.member.name || previous?.serving !== false || !etcdCluster) return;
+  const message = `${leader} is the new leader, because ${previous.member.name} has stopped serving`;
+  ctx.recordEvent(etcdCluster, { type: 'Normal', reason: 'LeaderMoved', message, action: 'Observe' });
+};
+
 type QuorumUpdate = ReturnType<typeof quorumStatus>;
 
 /** How long to hold the updates back, so that a wave of them does not delay Crossplane's work on other clusters. */
@@ -156,6 +171,7 @@ export const updateStatus = async (
   const { clusterState } = decision;
   const stepCtx = { ctx, observed: clusterState.observed, signal };
   recordProblemEvents(ctx, decision, state);
+  recordElection(ctx, decision, state);
   const before = clusterState.quorum?.status ?? {};
   const due = quorumStatus(decision);
   recordClusterProblemEvents(ctx, decision, due?.status ?? before, state);

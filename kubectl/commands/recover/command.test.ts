@@ -142,7 +142,10 @@ describe('kubectl etcd recover', () => {
       metadata.annotations = { 'argocd.argoproj.io/tracking-id': 'prod:x' };
     });
     const kept = await run(harness, { options: { yes: true } });
-    assert.match(kept.printed, /Argo CD \(prod\) manages this EtcdCluster, so add this line to its spec in Git/);
+    assert.match(
+      kept.printed,
+      /Argo CD \(prod\) manages this EtcdCluster, so add this line to the spec that it applies/,
+    );
     assert.deepEqual([kept.code, specRecovery(harness)], [3, undefined]);
     harness.close();
   });

@@ -85,7 +85,7 @@ const confirmationText = (page: Page, recovery: ClusterRecovery): string[] => {
   const where =
     keptBy === undefined
       ? `To confirm, ${add} to the EtcdCluster's spec${needsCompletion ? '' : '. In a terminal, or with --yes, this command does it for you'}:`
-      : `${keptBy} manages this EtcdCluster, so ${add} to its spec in Git:`;
+      : `${keptBy} manages this EtcdCluster, so ${add} to the spec that it applies:`;
   return [
     confirmationHeading(page, recovery),
     ...indented(page, RECOVERY_EFFECTS),

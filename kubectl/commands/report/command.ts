@@ -121,7 +121,7 @@ const LOG_LIMITS = ['--timestamps', '--tail=3000', '--limit-bytes=900000'];
 
 const collectLog = async ({ read }: Connection, path: string, args: readonly string[]): Promise<Part> => {
   const text = await read(['logs', ...args, ...LOG_LIMITS]);
-  const why = 'you may lack permission to get pods/log, or the container has not started';
+  const why = 'kubectl logs has failed or timed out; run it for that Pod to see why';
   return { path, content: text === undefined ? { known: false, missing: { what: path, why } } : known(text) };
 };
 

@@ -80,7 +80,7 @@ describe('kubectl etcd restore', () => {
     });
   });
 
-  it('tells password clients to log in again, before and after the restore of a cluster with authentication', async () => {
+  it('tells password clients to log in again, once, before the restore of a cluster with authentication', async () => {
     const mentions = async (status: object): Promise<number | undefined> => {
       const api = openCluster(status);
       snapshot(api, 'nightly');
@@ -88,7 +88,7 @@ describe('kubectl etcd restore', () => {
       const { output } = await runAs(api, restore, { ...demo, options: { yes: true } }, { whileWaiting });
       return output.match(/must\s+log\s+in\s+again/g)?.length;
     };
-    assert.deepEqual([await mentions({ authEnabled: true }), await mentions({})], [2, undefined]);
+    assert.deepEqual([await mentions({ authEnabled: true }), await mentions({})], [1, undefined]);
   });
 
   it('restores a file on a volume, and accepts one without a hash only on request', async () => {

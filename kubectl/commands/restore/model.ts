@@ -177,11 +177,7 @@ export const followRestore = (cluster: ClusterRef, restore: EtcdRestore, kubectl
   const rest = { manifest: restore, phase };
   if (phase === 'Complete') {
     const [replaced, ...actions] = describeReplacedData(cluster, restore, kubectl);
-    const says = [
-      `${cluster.name} is serving the restored data. Lost: ${lost ?? 'unknown'}.`,
-      ...clientAdvice(cluster),
-      replaced,
-    ].join(' ');
+    const says = [`${cluster.name} is serving the restored data. Lost: ${lost ?? 'unknown'}.`, replaced].join(' ');
     return { ...buildReport(cluster, 'Done', says, ...actions), ...rest };
   }
   if (phase === 'Failed') {
@@ -472,7 +468,7 @@ export const planRestore = (
       ...(keptBy === undefined
         ? []
         : [
-            `${keptBy} manages the EtcdCluster, but the restore is a separate object, so nothing needs to change in Git.`,
+            `${keptBy} manages the EtcdCluster, but the restore is a separate object, so its manifest need not change.`,
           ]),
     ],
     manifest: buildRestore(observed, source, clusterID, request),

@@ -165,7 +165,7 @@ describe('the listing of a store', () => {
     const annotations = { 'argocd.argoproj.io/tracking-id': 'shop:x' };
     api.store.put(resources.etcdclusters, json({ metadata: { ...metadata, annotations }, spec: waiting.spec }));
     const { output } = await run(api, restore, demo, holding(...LINE));
-    assert.match(output, /under spec.backup in Git, because Argo CD \(shop\).*\n +ifExists: Restore\n/);
+    assert.match(output, /under spec.backup in the manifest that Argo CD \(shop\).*\n +ifExists: Restore\n/);
     assert.doesNotMatch(output, /kubectl patch/);
     const fork = await run(api, restore, demo, holding(history('b2'), history('b1')));
     assert.doesNotMatch(fork.output, /ifExists: Restore/);

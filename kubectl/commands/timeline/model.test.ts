@@ -44,6 +44,26 @@ const lines = (
 };
 
 describe('the timeline', () => {
+  const killing = (time: string): Event => ({
+    ...event('Killing', 'Stopping container etcd', time),
+    involvedObject: { kind: 'Pod', name: 'demo-1-abcde' },
+  });
+
+  it('says when the member of a deleted Pod was back', () => {
+    const [line = ''] = lines([killing('03:00:00'), event('Serving', 'opening demo-1-abcde', '03:00:12')]);
+    assert.match(line, /12 s {2}Kubernetes stopped Pod demo-1-abcde: .*; demo-1 serves again$/);
+  });
+
+  it('does not blame Kubernetes for the Pods that a restore stops', () => {
+    const operation = { kind: 'RestoreInPlace', target: 'demo-0', since: '2026-01-01T03:00:00.500Z' };
+    assert.equal(lines([killing('03:00:00')], { quorum: known({ status: { operation } }) }).length, 1);
+  });
+
+  it('shows one line for compactions in a row', () => {
+    const events = [113, 252].map((n) => event('HistoryCompacted', `discarded the revisions before ${n}`, '03:00:00'));
+    assert.equal(lines(events).length, 1);
+  });
+
   it('shows one line for an event that the operator emits for each volume', () => {
     const events = [1, 2, 3].map((ms) => event('VolumesRetained', `until 2026-01-04T03:00:00.00${ms}Z`, '03:00:00'));
     assert.equal(lines(events).length, 1);
@@ -58,8 +78,8 @@ describe('the timeline', () => {
       event('ComposeResources', 'Composed resource "member-1" is not yet ready', '03:30:05'),
     ];
     assert.deepEqual(lines(events), [
-      '03:00:00       5 s  ReplaceMember demo-1: its volume is gone; emptied',
-      '03:30:00       2 s  ReplaceMember demo-1: its EtcdMember was deleted; emptied',
+      '03:00:00       5 s  ReplaceMember demo-1: its volume is gone; left, to join again',
+      '03:30:00       2 s  ReplaceMember demo-1: its EtcdMember was deleted; left, to join again',
       '03:30:05            AddMember demo-1: 3 members are wanted, 2 are there; in progress',
     ]);
   });
@@ -101,8 +121,8 @@ describe('the timeline', () => {
       event('Removing', 'RemoveMember demo-2: 2 are wanted', '03:59:00'),
     ];
     const expected = [
-      '02:50:00       3 s  ReplaceMember demo-1: its volume is gone; emptied',
-      '03:08:13       3 s  ReplaceMember demo-1: its node is lost; emptied; trace 4bf92f35',
+      '02:50:00       3 s  ReplaceMember demo-1: its volume is gone; left, to join again',
+      '03:08:13       3 s  ReplaceMember demo-1: its node is lost; left, to join again; trace 4bf92f35',
       '03:08:17      30 s  AddMember demo-1: 3 are wanted; joined',
       '03:19:00     2 min  Restore back: restored from s3://a',
       '03:59:00            RemoveMember demo-2: 2 are wanted; in progress',
@@ -135,7 +155,7 @@ describe('the timeline', () => {
     ];
     assert.deepEqual(
       lines(events).filter((line) => line.includes('stopped')),
-      ['03:00:00            Kubernetes stopped Pod demo-0-xk9by: Stopping container etcd'],
+      ['03:00:00       9 s  Kubernetes stopped Pod demo-0-xk9by: Stopping container etcd; demo-0 serves again'],
     );
   });
 

@@ -66,6 +66,9 @@ const findEnd = (occurrences: readonly Occurrence[], { at, event }: Occurrence):
   );
 };
 
+const describeOutcome = (why: string | undefined, outcome: string): string =>
+  `${why === undefined ? '' : `${why}; `}${outcome === 'emptied' ? 'left, to join again' : outcome}`;
+
 /** The changes recorded in the EtcdQuorum, both finished and in progress. */
 const changeEntries = ({
   operation,
@@ -82,7 +85,7 @@ const changeEntries = ({
     ({ kind, target, why, since, at, outcome, traceID }): Entry => ({
       ...{ at: since, what: target === undefined ? kind : `${kind} ${target}` },
       ...omitUndefined({ until: at, traceID }),
-      why: why === undefined ? outcome : `${why}; ${outcome}`,
+      why: describeOutcome(why, outcome),
       isTrouble: outcome === 'abandoned',
     }),
   );
@@ -100,31 +103,43 @@ const isRecorded = (changes: readonly Entry[], name: string, begin: string, end:
       (until === undefined || Date.parse(begin) <= Date.parse(until)),
   );
 
+const memberOfPod = (pod: string): string => pod.slice(0, pod.lastIndexOf('-'));
+
 /** The operator emits a restart event just before deleting the Pod, which may take this long to terminate. */
 const STOP_MS = 60_000;
 
 /**
  * Finds member Pods that stopped without an operator event, because of a manual deletion, a drain or a failed probe.
- * The member's name is the Pod's name without its last segment.
+ * `outages` are the restores and recoveries, which stop all members.
  */
-const podStopEntries = (events: readonly Event[]): Entry[] => {
-  const announced = events.filter(({ reason = '' }) => Object.hasOwn(REASONS, reason) && reason !== 'Serving');
-  return events.flatMap((event): Entry[] => {
+const podStopEntries = (events: readonly Event[], outages: readonly Entry[]): Entry[] =>
+  events.flatMap((event): Entry[] => {
     const { involvedObject, reason, message = '' } = event;
     if (reason !== 'Killing' || involvedObject.kind !== 'Pod') return [];
     const pod = involvedObject.name ?? '?';
-    const member = pod.slice(0, pod.lastIndexOf('-'));
-    return eventTimes(event).flatMap((at) =>
-      announced.some(
-        (announcement) =>
-          readEventDetails(announcement).subjects.some((name) => name === pod || name === member) &&
-          eventTimes(announcement).some((time) => Math.abs(Date.parse(at) - Date.parse(time)) <= STOP_MS),
-      )
-        ? []
-        : [{ at, what: `Kubernetes stopped Pod ${pod}`, why: message, isTrouble: true }],
-    );
+    const member = memberOfPod(pod);
+    const timesOf = (isWanted: (reason: string) => boolean): number[] =>
+      events
+        .filter((other) => isWanted(other.reason ?? ''))
+        .filter((other) => readEventDetails(other).subjects.some((name) => [name, memberOfPod(name)].includes(member)))
+        .flatMap((other) => eventTimes(other).map(Date.parse));
+    const announced = timesOf((other) => isReason(other) && other !== 'Serving');
+    return eventTimes(event).flatMap((at) => {
+      const time = Date.parse(at);
+      const isPlanned =
+        announced.some((other) => Math.abs(time - other) <= STOP_MS) ||
+        outages.some(
+          ({ at: from, until = at }) => Date.parse(from) - EVENT_PRECISION_MS <= time && time <= Date.parse(until),
+        );
+      if (isPlanned) return [];
+      const back = Math.min(...timesOf((other) => other === 'Serving').filter((other) => other >= time));
+      const end = Number.isFinite(back) && {
+        until: new Date(back).toISOString(),
+        why: `${message}; ${member} serves again`,
+      };
+      return [{ at, what: `Kubernetes stopped Pod ${pod}`, why: message, ...end, isTrouble: true }];
+    });
   });
-};
 
 /** `covered` holds the messages that other entries already show. */
 const eventEntries = (events: readonly Event[], changes: readonly Entry[], covered: readonly string[]): Entry[] => {
@@ -141,7 +156,7 @@ const eventEntries = (events: readonly Event[], changes: readonly Entry[], cover
       const why = message.replace(`${operation}: `, '');
       return [
         {
-          ...{ at: occurrence.at, what: operation, why: `${why}; ${outcome}` },
+          ...{ at: occurrence.at, what: operation, why: describeOutcome(why, outcome) },
           ...omitUndefined({ until: end?.at }),
           isTrouble: outcome === 'abandoned',
         },
@@ -172,6 +187,11 @@ const restoreEntries = ({ pastRestores = [], recovered = [], loss }: Partial<Etc
   })),
   ...(loss === undefined ? [] : [{ at: loss.since, what: 'QuorumLost', why: 'ongoing', isTrouble: true }]),
 ];
+
+const outagesOf = ({ operation, pastChanges = [] }: Partial<EtcdQuorumStatus>): Entry[] =>
+  changeEntries({ ...omitUndefined({ operation }), pastChanges }).filter(({ what }) =>
+    /^(RestoreInPlace|RecoverQuorum)/.test(what),
+  );
 
 const snapshotEntries = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
   const { phase, startTime, completionTime, revision, artifact, proof, conditions = [] } = status;
@@ -205,7 +225,7 @@ const snapshotEntries = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
 
 export const isReason = (what: string): boolean => Object.hasOwn(REASONS, what);
 
-/** The operator emits some events once per volume, within moments and with messages that differ only in a timestamp. */
+/** The operator emits some events in a row, with messages that differ only in a timestamp or a number. */
 const MERGE_WINDOW_MS = 60_000;
 
 /** Expects the oldest entry first. A merged entry has the time of the first occurrence and the message of the last. */
@@ -213,7 +233,11 @@ export const mergeRepeats = (entries: readonly Entry[]): Entry[] => {
   const merged: Entry[] = [];
   const positions = new Map<string, number>();
   for (const entry of entries) {
-    const key = JSON.stringify([entry.what, entry.isTrouble, entry.why?.replaceAll(TIMESTAMP, '')]);
+    const key = JSON.stringify([
+      entry.what,
+      entry.isTrouble,
+      entry.why?.replaceAll(TIMESTAMP, '').replaceAll(/ [\d.]+\b/g, ''),
+    ]);
     const position = positions.get(key) ?? merged.length;
     const earlier = isReason(entry.what) ? merged[position] : undefined;
     const earlierEnd = earlier?.until ?? earlier?.at ?? '';
@@ -253,7 +277,7 @@ export const buildTimeline = (
     ...changes,
     ...(ifKnown(observed.snapshots) ?? []).flatMap(snapshotEntries),
     ...eventEntries(ifKnown(events) ?? [], changes, covered),
-    ...podStopEntries(ifKnown(events) ?? []),
+    ...podStopEntries(ifKnown(events) ?? [], outagesOf(status)),
   ];
   return {
     apiVersion: OUTPUT_VERSION,

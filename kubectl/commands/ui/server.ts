@@ -7,6 +7,7 @@ import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { isKubeError } from '../../../runtime/ports/kube.ts';
 import { ClusterNotFoundError } from '../../cli/command-error.ts';
 import { sanitize } from '../../util/terminal.ts';
 
@@ -90,9 +91,10 @@ export const servePage = async ({ script, style, routes }: Site, signal: AbortSi
     try {
       sendJson(response, 200, sanitize(await route(searchParams)));
     } catch (error) {
+      const cause = isKubeError(error, 'Unavailable', 'Timeout') ? 'The Kubernetes API server cannot be reached: ' : '';
       reject(
         error instanceof ClusterNotFoundError ? 404 : 502,
-        sanitize(error instanceof Error ? error.message : String(error)),
+        sanitize(`${cause}${error instanceof Error ? error.message : String(error)}`),
       );
     }
   };

@@ -1,9 +1,11 @@
 /** Rules that keep members from starting with unusable certificates and deliver new certificates to them. */
 
+import { hasBeenFalseFor } from '../cluster/conditions.ts';
 import type { Hold } from '../cluster/hold.ts';
 import { NOTHING, wait } from '../cluster/hold.ts';
 import { findNewSecretProblem } from '../cluster/named-secrets.ts';
 import type { Rule } from '../cluster/rule.ts';
+import { RETRY_MS } from '../cluster/rule.ts';
 import { type ClusterState, isBootstrapped, type Listed, type Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { certificateProblem, inUseOf, type ObservedCertificate } from '../cluster/trust.ts';
@@ -19,7 +21,7 @@ import {
   findCertificateBlocker,
 } from './ca-change.ts';
 import { generatePeerCertificate } from './generated-peer.ts';
-import { holdForSecret } from './secret-hold.ts';
+import { holdForSecret, MISSING_SECRET_MS } from './secret-hold.ts';
 
 /** How long a new cluster waits for the gateway's certificate after the same issuer has signed the operator's. */
 const GATEWAY_ISSUANCE_MS = 30_000;
@@ -59,7 +61,12 @@ const holdForCertificates = (s: Recorded, unusable: readonly ObservedCertificate
   const blocker = certificate && findCertificateBlocker(s, certificate);
   const problem = needed === undefined ? (findNewSecretProblem(s.observed) ?? blocker) : blocker;
   if (problem === undefined) return undefined;
-  const hold = holdForSecret(s, problem);
+  const { source } = s.quorum.spec.tls?.[certificate?.role === 'peer' ? 'peer' : 'client'] ?? {};
+  const isBeingIssued = !isBootstrapped(s) && problem.reason === 'SecretMissing' && source !== 'Secret';
+  const hold =
+    isBeingIssued && !hasBeenFalseFor(s.observed, 'Ready', MISSING_SECRET_MS)
+      ? wait('Bootstrapping', 'waiting for its certificates to be issued', RETRY_MS)
+      : holdForSecret(s, problem);
   return needed === undefined
     ? { ...hold, report: 'Unapplied', holdsBack: NOTHING }
     : { ...hold, holdsBack: 'Certificates' };

@@ -8,7 +8,7 @@ import type { ClusterState } from '../cluster/state.ts';
 import { isBootstrapped } from '../cluster/state.ts';
 
 /** A Secret that is applied with the spec, or that cert-manager or another operator creates, exists by then. */
-const MISSING_SECRET_MS = 30_000;
+export const MISSING_SECRET_MS = 30_000;
 
 /** A change of the Secret starts the next reconcile. A new cluster waits for it without a limit, as for its volumes. */
 export const holdForSecret = (s: ClusterState, { reason, message }: Pick<Hold, 'reason' | 'message'>): Hold => {

@@ -5,7 +5,15 @@ import { pluralize } from '../../../api/util/pluralize.ts';
 import { wait } from '../cluster/hold.ts';
 import type { Replacement } from '../cluster/rule.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
-import { type ClusterState, isCordoned, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
+import {
+  type ClusterState,
+  isCordoned,
+  isHealthyVoter,
+  isLeader,
+  isReplacedVolume,
+  type Listed,
+  type Slot,
+} from '../cluster/state.ts';
 import { activeSurge, findStandIn, type SurgeRecords } from '../cluster/surge.ts';
 import { placementRank } from '../placement/rank.ts';
 import {
@@ -55,7 +63,9 @@ const replacements = (s: ClusterState): readonly Replacement[] => {
     const safe = hasQuorumWithout(s, entry.value?.id);
     const isMove = !isDown(slot);
     if (entry.value === undefined) {
-      lost.push({ slot, why: 'etcd no longer lists it', reason: 'ReplacementHeld', safe });
+      const isReplaced = slot.volume !== undefined && isReplacedVolume(s, slot.volume);
+      const why = isReplaced ? 'it has the data from before the restore or recovery' : 'etcd no longer lists it';
+      lost.push({ slot, why, reason: 'ReplacementHeld', safe });
     } else if (entry.value.isLearner) {
       lost.push({ slot, why: 'it is a learner, but no operation is adding it', reason: 'ReplacementHeld', safe });
     } else if (hasLostData(slot)) {

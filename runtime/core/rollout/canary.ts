@@ -139,9 +139,9 @@ const chooseDown: Choice = (s, rollout) => {
   const tried = triedMembers(s, rollout);
   const down = s.occupied.find((slot) => stateWithoutUpdate(s, rollout, slot) === 'Down');
   // Members cannot serve before a majority is back, so until then it has to be enough that the others have started.
+  const hasMajority = s.occupied.filter(({ serving }) => serving).length * 2 > s.occupied.length;
   const hasStarted = (slot: Slot) =>
-    runsRevision(slot, rollout.update) &&
-    (s.observed.membership.known ? slot.serving : slot.pod?.container.state === 'running');
+    runsRevision(slot, rollout.update) && (hasMajority ? slot.serving : slot.pod?.container.state === 'running');
   return down !== undefined && tried.every(hasStarted)
     ? addCanaries(s, rollout, [down], 'Down', 'is down, which the new settings may repair')
     : undefined;

@@ -51,7 +51,7 @@ table('the first image check', (s) => summarize(checkImage.evaluate(s)), {
     withChecks([DONE, DONE, pulling(480)]),
     /RolloutFailed.*has not started within 8 minutes/,
   ],
-  'outlasts a failed pull': [withChecks([DONE, DONE, failing(5)]), /^Wait.*is tried again: ImagePullFailed/],
+  'outlasts a failed pull': [withChecks([DONE, DONE, failing(5)]), /^Wait.*with ImagePullFailed.*check spec.version/],
   'fails if pulls keep failing': [withChecks([DONE, DONE, failing(90)]), /RolloutFailed.*demo-2: node n1/],
   "fails with the program's output": [
     withChecks([exited(1, 'no such flag\n')]),

@@ -105,7 +105,11 @@ const checkFirst = (s: Listed, rollout: Rollout, checks: Checks): Step | undefin
   return failing === undefined
     ? wait('RollingOut', message, pollDelay(s, pending))
     : {
-        ...wait('RollingOut', `${message} fails, and is tried again: ${failing.harm.reason}`, RETRY_MS),
+        ...wait(
+          'RollingOut',
+          `${message} fails with ${failing.harm.reason}, and is tried again; check spec.version and spec.image`,
+          RETRY_MS,
+        ),
         report: 'Progress',
       };
 };

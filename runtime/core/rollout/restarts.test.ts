@@ -53,7 +53,11 @@ const slot = (ordinal: number, runs: string, desired: string, deleting = false):
   }) as unknown as Slot;
 
 const clusterState = (leader: number, ...occupied: readonly Slot[]): ClusterState =>
-  ({ observed: {}, occupied, leaderID: `${leader}` }) as unknown as ClusterState;
+  ({
+    observed: { members: occupied.map(({ member }) => member) },
+    occupied,
+    leaderID: `${leader}`,
+  }) as unknown as ClusterState;
 
 const next = (s: ClusterState): string | undefined => nextToRoll(s)?.member.name;
 

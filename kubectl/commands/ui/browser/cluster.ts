@@ -107,6 +107,7 @@ const memberRow = (member: MemberStatus, measures: MemberMetrics | undefined): R
   html`<strong>${memberLabel(member)}</strong>`,
   member.role === 'None' ? NO_VALUE : member.role.toLowerCase(),
   memberState(member),
+  member.version ?? NO_VALUE,
   member.node ?? NO_VALUE,
   measures?.behind === undefined ? NO_VALUE : measures.behind.toLocaleString('en'),
   latencyCell(measures?.logSync),
@@ -127,6 +128,7 @@ const membersSection = ({ status, status: { members }, measures }: ClusterPage):
             { title: 'Member' },
             { title: 'Role' },
             { title: 'State' },
+            { title: 'Version' },
             { title: 'Node' },
             { title: 'Apply lag', isNumber: true },
             { title: 'WAL fsync', isNumber: true },
@@ -180,7 +182,10 @@ const timelineSection = ({ timeline }: ClusterPage): Renderable => {
 
 const snapshotRow = (snapshot: SnapshotInfo, now: number): Renderable[] => [
   html`<strong>${snapshot.name}</strong>`,
-  statusLabel(isUsable(snapshot) ? 'good' : snapshot.phase === 'Failed' ? 'bad' : 'warn', PHASE_LABELS[snapshot.phase]),
+  statusLabel(
+    isUsable(snapshot) ? 'good' : snapshot.phase === 'Failed' ? 'bad' : 'warn',
+    snapshot.phase === 'Failed' && snapshot.problem ? formatCause(snapshot.problem, now) : PHASE_LABELS[snapshot.phase],
+  ),
   ago(now, snapshot.takenAt) ?? NO_VALUE,
   snapshot.sizeBytes === undefined ? NO_VALUE : formatBytes(snapshot.sizeBytes),
   snapshot.revision ?? NO_VALUE,
