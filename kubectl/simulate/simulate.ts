@@ -18,10 +18,13 @@ import { QUORUM_KEY } from '../../functions/composing/cluster-state.ts';
 import { memberKey } from '../../functions/composing/slots.ts';
 import { type ClusterInNamespace, type Rendered, render } from '../../functions/policy/pipeline.ts';
 import type { Observed } from '../../runtime/core/cluster/observed.ts';
+import type { Slot } from '../../runtime/core/cluster/state.ts';
 import { type Decision, plan } from '../../runtime/core/plan.ts';
 import { failedChange } from '../../runtime/core/report/failed-settings.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
+import { needsPeerTlsFirst } from '../../runtime/core/rollout/canary.ts';
+import { withCurrentRevision } from '../../runtime/core/rollout/state/revision.ts';
 import { isHalted } from '../../runtime/core/rollout/state/rollout.ts';
 import { listSuccessors } from '../../runtime/core/step-traits.ts';
 import { DEFAULT_INSTALLATION } from '../../runtime/core/store/installation.ts';
@@ -102,14 +105,28 @@ const applyStatus = (observed: Observed, decision: Decision): Observed => {
   };
 };
 
-/** While a change is held back or has failed, new Pods get the previous settings instead of those in the spec. */
+const isAddition = (step: Decision['step']): boolean => step.do === 'BeginOperation' && step.kind === 'AddMember';
+
+/**
+ * New Pods get the previous settings instead of those in the spec while a change is held back or has failed. So does a
+ * member that joins during the soak of the one before it, or before the others have peer TLS.
+ */
 const applyAssigned = (
   observed: Observed,
-  { step, clusterState: { rollout, slots } }: Decision,
+  { step, clusterState }: Decision,
+  isSoaking: boolean,
 ): Observed | undefined => {
+  const { rollout, slots, metadataChange } = clusterState;
+  const served = observed.quorum?.status.servedSettings;
+  const joinsEarly = (slot: Slot): boolean =>
+    isAddition(step) && rollout !== undefined && (isSoaking || needsPeerTlsFirst(rollout, slot));
   const members = observed.members.map((member) => {
-    const assigned = isHalted(rollout) ? slots.find((slot) => slot.member.name === member.name)?.member : undefined;
-    return { ...(assigned ?? member), status: member.status };
+    const slot = slots.find((candidate) => candidate.member.name === member.name);
+    if (slot === undefined || served === undefined || !(isHalted(rollout) || joinsEarly(slot))) return member;
+    const { spec, ...current } = withCurrentRevision(observed, slot, served);
+    // Labels are tried by themselves, and a simulated Pod never fails with them.
+    const { metadata } = (metadataChange?.state === 'RolledBack' ? spec : member.spec).template;
+    return { ...current, spec: { ...spec, template: { ...spec.template, metadata } }, status: member.status };
   });
   return applyStep({ ...observed, members }, step);
 };
@@ -140,6 +157,7 @@ const runUntilStable = (
   let observed = from;
   let objects = others;
   let before = '';
+  let isSoaking = false;
   let formerLeader: string | undefined;
   for (let iteration = 0; iteration < MAX_ITERATIONS; iteration += 1) {
     objects = renderFrom(composedObjects(observed, otherObjects(objects)));
@@ -151,7 +169,10 @@ const runUntilStable = (
     formerLeader = step.do === 'MoveLeader' && step.restarts !== undefined ? step.from : undefined;
     const needed = listSuccessors(decision.clusterState, step, DEFAULT_INSTALLATION);
     if (needed !== undefined) successors.push(needed);
-    const next = applyAssigned(observed, decision);
+    const next = applyAssigned(observed, decision, isSoaking);
+    // The simulation skips the soak. Only additions go on during a real one.
+    if (isAddition(step)) isSoaking ||= decision.clusterState.rollout?.state === 'Pending';
+    else if (step.do === 'DeletePods' || step.do === 'BeginOperation' || step.do === 'RecordSurge') isSoaking = false;
     const cause = causeOf(step);
     if (next !== undefined) observed = next;
     else if (cause !== undefined && hasUnreadyMember(observed)) {
@@ -276,6 +297,9 @@ export const simulate = (
       ? [`clients can no longer use the old Pods' DNS names, or that of Service ${current.spec.takeover?.service}`]
       : []),
     ...(addsDefaultPolicy ? [CLOSES] : []),
+    ...(status.trial?.failure !== undefined && run.stops === undefined && run.steps.length > 0
+      ? [`the last change failed with ${status.trial.failure.reason}. Unless this edit corrects that, it fails too`]
+      : []),
     ...changes(SCHEDULE_KEY),
     ...changes(SECOND_SCHEDULE_KEY).map((remark) => `in the second store, ${remark}`),
     ...(closes ? [stopRemark(live.quorum.status?.version)] : []),

@@ -13,7 +13,7 @@ import { checkRandomFaults, STORAGE_KINDS } from '../controllers/random-faults.t
 import type { Scenario } from '../controllers/scenario.ts';
 import { scenarios } from '../controllers/scenarios.ts';
 import { checkSequences } from '../controllers/sequences/run-sequence.ts';
-import { checkRandomEdits, EDIT_STORAGE_KINDS as STORAGES } from '../controllers/status/plan-predictions.ts';
+import { checkRandomEdits, EDIT_STARTS as STORAGES } from '../controllers/status/plan-predictions.ts';
 import { VARIANTS } from '../e2e/variants.ts';
 import { explore as exploreModel, type Sweep } from '../model/explorer.ts';
 import { sweeps } from '../model/sweeps.ts';

@@ -147,19 +147,21 @@ const chooseDown: Choice = (s, rollout) => {
     : undefined;
 };
 
+/** A leader without TLS could not send it a snapshot. An in-memory member listens without TLS at first. */
+export const needsPeerTlsFirst = ({ current, update }: Rollout, slot: Slot): boolean =>
+  current.spec.tls?.peer === undefined && update.spec.tls?.peer !== undefined && !slot.wantsMemoryStorage;
+
 /**
  * Whether the member that is being added should be the canary, which costs no vote. A cluster that has lost a member
  * needs it back first, and so does one whose member has left without a stand-in if no node can take the new Pod.
  */
-const mayJoinAsCanary = (s: Bootstrapped, { trial, current, update }: Rollout, slot: Slot): boolean => {
+const mayJoinAsCanary = (s: Bootstrapped, rollout: Rollout, slot: Slot): boolean => {
   const { operation, surge } = s.quorum.status;
   if (operation?.kind !== 'AddMember' || operation.target !== slot.member.name || slot.pod !== undefined) return false;
-  // A leader without TLS could not send it a snapshot. An in-memory member listens without TLS at first.
-  const addsPeerTls = current.spec.tls?.peer === undefined && update.spec.tls?.peer !== undefined;
-  if (addsPeerTls && !slot.wantsMemoryStorage) return false;
+  if (needsPeerTlsFirst(rollout, slot)) return false;
   if (surge !== undefined) return surge.noRoom === undefined || hasNodeForMember(s);
   // During an alarm, a rollout replaces an in-memory member without a stand-in.
-  const isSuccessor = trial.members.some(({ name }) => !s.occupied.some((other) => other.member.name === name));
+  const isSuccessor = rollout.trial.members.some(({ name }) => !s.occupied.some((other) => other.member.name === name));
   return (isSuccessor && !canUseStandIn(s)) || !isRegainingMembers(s);
 };
 

@@ -3,15 +3,17 @@
  * each one. Members must restart, join and leave in the predicted order, and the operator must reject the same edits as
  * the prediction.
  */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
-import { IMAGE_CHECK_ROLE, LABELS } from '../../../api/names.ts';
+import { IMAGE_CHECK_ROLE, LABELS, PLACEHOLDER_ROLE } from '../../../api/names.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { Struct } from '../../../functions/composing/protocol.ts';
 import type { Installed, SimulatedStep } from '../../../kubectl/cluster/forecast.ts';
-import { simulate } from '../../../kubectl/simulate/simulate.ts';
+import { simulate, simulateNew } from '../../../kubectl/simulate/simulate.ts';
 import { applyMergePatch } from '../../../kubectl/util/merge-patch.ts';
 import * as hashes from '../../../runtime/controllers/template-hash.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
@@ -30,8 +32,8 @@ const installed: Installed = {
   namespaceLabels: {},
 };
 
-export const EDIT_STORAGE_KINDS = ['on volumes', 'in memory'] as const;
-type StorageKind = (typeof EDIT_STORAGE_KINDS)[number];
+export const EDIT_STARTS = ['on volumes', 'in memory', 'stalled'] as const;
+type Start = (typeof EDIT_STARTS)[number];
 
 type Choice = readonly [field: string, values: readonly unknown[]];
 
@@ -78,7 +80,7 @@ const watchMembers = (harness: Harness): string[] => {
   harness.store.onChange(({ object, type }) => {
     const { name, labels = {}, deletionTimestamp } = object.metadata;
     const member = labels[LABELS.member] ?? '';
-    if (object.kind !== 'Pod' || labels[LABELS.role] === IMAGE_CHECK_ROLE) return;
+    if (object.kind !== 'Pod' || [IMAGE_CHECK_ROLE, PLACEHOLDER_ROLE].includes(labels[LABELS.role] ?? '')) return;
     if (type === 'ADDED') {
       events.push(`${known.has(name) ? 'start' : 'new'} ${member}`);
       known.add(name);
@@ -117,8 +119,46 @@ const rejection = ({ etcdCluster }: Harness): string | undefined => {
   return reported?.status === 'False' ? `${reported.reason}: ${reported.message}` : undefined;
 };
 
-/** Throws if an edit deviates from its prediction. Returns a description of each edit. */
-export const checkRandomEdits = async (storageKind: StorageKind, seed: number, edits: number): Promise<string[]> => {
+const TOO_LITTLE = { limits: { memory: '8Mi' } };
+
+/** Commits a limit with which etcd does not start, unless the cluster has it already or cannot try it. */
+export const stall = async (harness: Harness): Promise<void> => {
+  if (harness.pods.length === 0 || rejection(harness) !== undefined) return;
+  harness.kubelet.failPods(({ spec }) =>
+    spec?.containers[0]?.resources?.limits?.memory === TOO_LITTLE.limits.memory
+      ? { exit: { exitCode: 137, reason: 'OOMKilled', terminationMessage: '' } }
+      : undefined,
+  );
+  harness.edit({ resources: TOO_LITTLE });
+  await harness.until(({ quorum }) => quorum?.status?.trial?.failure !== undefined, 'the change has failed');
+  await harness.advance(60_000);
+};
+
+/** With any of these, the operator tries the limit again, and no preview can know whether that still fails. */
+const RESTARTING = ['version', 'options', 'nodeSelector', 'priorityClassName', 'tls', 'storage'];
+
+const createCluster = async (harness: Harness, random: () => number, start: Start): Promise<void> => {
+  const { version, replicas, ...fields } = randomEdit(random, { version: '' }, '1Gi');
+  const storage = start === 'in memory' ? { medium: 'Memory' } : { size: '1Gi' };
+  // plan only mentions the second round of replacements with which in-memory members switch to peer TLS.
+  const tls = start === 'in memory' && { tls: { peer: fullTls.peer } };
+  const size = { replicas: replicas || 3, version: version === '4.0.0' ? undefined : version };
+  harness.apply(applyMergePatch({}, { ...omitUndefined(size), ...tls, ...fields, storage }));
+  const { objects, members } = simulateNew(installed, CLUSTER, NAMESPACE, harness.etcdCluster?.spec as EtcdClusterSpec);
+  await harness.settled();
+  const names = (found: readonly { readonly metadata: { readonly name?: string } }[]) =>
+    found.map(({ metadata }) => metadata.name).sort();
+  assert.deepEqual(names(harness.members), names(members));
+  assert.deepEqual(
+    harness.pods.map(({ spec }) => spec?.containers[0]?.resources),
+    members.map(({ spec }) => spec.template.spec.containers[0]?.resources),
+  );
+  const services = objects.flatMap(({ kind, name }) => (kind === 'Service' ? [name] : []));
+  assert.deepEqual(names(harness.store.list(resources.services)), services.sort());
+};
+
+/** Throws if the new cluster or an edit deviates from its prediction. Returns a description of each edit. */
+export const checkRandomEdits = async (start: Start, seed: number, edits: number): Promise<string[]> => {
   const random = randomFrom(seed);
   const harness = createHarness();
   putCertificates(harness);
@@ -126,18 +166,17 @@ export const checkRandomEdits = async (storageKind: StorageKind, seed: number, e
     const labels = { ...metadata.labels, 'kubernetes.io/os': 'linux' };
     harness.store.put(resources.nodes, { ...node, metadata: { ...metadata, labels } });
   }
-  const storage = storageKind === 'in memory' ? { medium: 'Memory' } : { size: '1Gi' };
-  // plan only mentions the second round of replacements with which in-memory members switch to peer TLS.
-  harness.apply({ storage, ...(storageKind === 'in memory' && { tls: { peer: fullTls.peer } }) });
-  await harness.settled();
   const done: string[] = [];
   try {
+    await createCluster(harness, randomFrom(seed + 1), start);
     for (let at = 0; at < edits; at += 1) {
+      if (start === 'stalled') await stall(harness);
       const { etcdCluster } = harness;
       assert.ok(etcdCluster !== undefined);
       const edit = randomEdit(random, etcdCluster.spec, `${at + 2}Gi`);
       // The API server rejects pausing an in-memory cluster.
-      if (storageKind === 'in memory' && edit.replicas === 0) edit.replicas = 3;
+      if (start === 'in memory' && edit.replicas === 0) edit.replicas = 3;
+      if (start === 'stalled' && RESTARTING.some((field) => field in edit)) edit.resources ??= null;
       const predicted = predict(harness, edit);
       const events = watchMembers(harness);
       const what = `seed ${seed}, edit ${at + 1}: ${JSON.stringify(edit)}`;
@@ -149,7 +188,10 @@ export const checkRandomEdits = async (storageKind: StorageKind, seed: number, e
       const happened = events.map((event, at) =>
         expected[at]?.endsWith('one of them') === true ? event.replace(/demo-\d$/, 'one of them') : event,
       );
-      const why = `${what}\n${JSON.stringify(predicted, null, 1)}\n${harness.reconcileLog.slice(-40).join('\n')}`;
+      const why = `${what}\n${JSON.stringify(predicted, null, 1)}\n${harness.reconcileLog
+        .filter((line) => !line.includes(': idle '))
+        .slice(-40)
+        .join('\n')}`;
       assert.deepEqual(happened, expected, why);
       const { refusal } = predicted;
       assert.equal(
@@ -157,7 +199,9 @@ export const checkRandomEdits = async (storageKind: StorageKind, seed: number, e
         refusal === undefined ? undefined : `${refusal.reason}: ${refusal.message}`,
         what,
       );
-      const prefix = refusal === undefined ? '' : `refused (${refusal.reason}), `;
+      const hasFailed = harness.quorum?.status?.conditions?.some(({ reason }) => reason === 'RolloutFailed') === true;
+      assert.equal(hasFailed, predicted.stops?.reason === 'RolloutFailed', why);
+      const prefix = hasFailed ? 'still stalled, ' : refusal === undefined ? '' : `refused (${refusal.reason}), `;
       done.push(`${JSON.stringify(edit)}: ${prefix}${expected.join(', ') || 'nothing'}`);
     }
     assert.deepEqual(harness.violations, []);
