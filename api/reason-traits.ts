@@ -92,6 +92,7 @@ const TRAITS = {
   Leaving: ['memberNormal'],
   Removed: ['informational', 'memberNormal', 'endsOperation'],
   Deleting: [],
+  FieldsAdded: ['informational'],
   Orphaned: [],
   Adopting: [],
   Returning: [],

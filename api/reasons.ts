@@ -51,6 +51,8 @@ export const REASONS = {
   Leaving: 'The member is leaving the cluster. Wait for this to finish.',
   Removed: 'The member has left the cluster and its volume is deleted. No action is needed.',
   Deleting: 'The cluster is being deleted. Wait for this to finish.',
+  FieldsAdded:
+    'Somebody else has added these fields to an object of the cluster, and the operator leaves them. Remove them unless they are intended.',
   Orphaned:
     'The EtcdCluster was deleted with --cascade=orphan, so its Pods and volumes remain but are no longer managed. Reapply the EtcdCluster to reattach them.',
   Adopting: 'The EtcdCluster was reapplied and is being reattached to the running cluster. Wait for this to finish.',

@@ -1,6 +1,5 @@
 /** Code that only some commands need. It is bundled into a separate file so that it does not slow down every start. */
 
-export { computeScheduleTimes } from '../runtime/adapters/calendar.ts';
 export { DatabaseDamaged, verifyDatabaseStream } from '../runtime/agent/files/verified-database.ts';
 export { checkAdmission, checkPlacement } from '../runtime/controllers/preflight.ts';
 export * as hashes from '../runtime/controllers/template-hash.ts';

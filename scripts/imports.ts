@@ -142,7 +142,6 @@ const LAZY: Readonly<Record<string, readonly string[]>> = {
   'kubectl/simulate/': ['functions/', 'runtime/core/', 'runtime/ports/'],
   'kubectl/validate/': ['functions/', 'runtime/adapters/calendar.ts', 'runtime/core/pods/etcd-config.ts'],
   'kubectl/lazy.ts': [
-    'runtime/adapters/calendar.ts',
     'runtime/core/defragmentation/policy.ts',
     'runtime/controllers/preflight.ts',
     'runtime/controllers/template-hash.ts',

@@ -99,19 +99,34 @@ export const runKubectlWithInput = async (
   }
 };
 
+/** A helper Pod may download a whole database before it prints anything. */
+const SILENCE_MS = 30 * 60_000;
+
 /** Streams kubectl's stdout. If kubectl fails, throws its stderr at the end of the stream. */
-export async function* streamKubectl(args: readonly string[], signal: AbortSignal): AsyncGenerator<Uint8Array> {
+export async function* streamKubectl(
+  args: readonly string[],
+  signal: AbortSignal,
+  silenceMs = SILENCE_MS,
+): AsyncGenerator<Uint8Array> {
   const child = spawn('kubectl', args, { stdio: ['ignore', 'pipe', 'pipe'], signal });
   const failure = Promise.all([once(child, 'close'), text(child.stderr)]).then(
     ([[code], stderr]) => (code === 0 ? undefined : stderr.trim()),
     () => NO_KUBECTL,
   );
+  const giveUp = () => setTimeout(() => child.stdout.destroy(new Error('kubectl has stopped sending data')), silenceMs);
+  let timer = giveUp();
   try {
-    yield* child.stdout;
+    for await (const chunk of child.stdout) {
+      // A port forward is silent for as long as the caller uses it.
+      clearTimeout(timer);
+      yield chunk;
+      timer = giveUp();
+    }
     const why = await failure;
     signal.throwIfAborted();
     if (why !== undefined) throw new Error(why);
   } finally {
+    clearTimeout(timer);
     child.kill();
   }
 }

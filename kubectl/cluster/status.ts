@@ -316,6 +316,11 @@ const enforcedProtections = (quorum: EtcdQuorum | undefined): ClusterStatus['req
   return protections.length === 0 ? undefined : protections;
 };
 
+const addedFieldsRemark = ({ object, fields = [] }: { object?: string; fields?: string[] }): Cause => ({
+  reason: 'FieldsAdded' satisfies Reason,
+  message: `somebody else has added ${fields.join(', ')} to ${object}`,
+});
+
 const ORPHANED: Cause = {
   reason: 'Orphaned' satisfies Reason,
   message: 'the EtcdCluster was deleted and its members were kept; the operator no longer manages them',
@@ -382,6 +387,7 @@ export const buildStatus = (observed: ObservedCluster): ClusterStatus => {
     observed.etcdCluster.known && etcdCluster === undefined ? ORPHANED : undefined,
     findSharedNode(members ?? [], mayFail(healthInput)) ?? conditionProblem(conditions, 'PlacementHealthy', 'False'),
     conditionProblem(conditions, 'Exposed', 'True'),
+    ...(etcdCluster?.status?.addedFields ?? []).map(addedFieldsRemark),
   ].filter((remark) => remark !== undefined);
   return {
     apiVersion: OUTPUT_VERSION,

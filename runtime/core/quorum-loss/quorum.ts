@@ -120,16 +120,21 @@ const isVoter = ({ quorum }: ClusterState, { member }: Slot): boolean =>
 const intactVoters = (s: ClusterState): readonly Slot[] =>
   s.occupied.filter((slot) => !hasLostData(slot) && isVoter(s, slot));
 
+const outageMs = ({ quorum, observed: { now } }: ClusterState): number =>
+  quorum?.status.loss === undefined ? 0 : now - Date.parse(quorum.status.loss.since);
+
+/** After this time, the settings may be impossible to correct, for example because a node pool is gone for good. */
+const CORRECTION_MS = 30 * 60_000;
+
 /** Whether the loss is recent enough for members to be restarting. */
 const isRecent = (s: ClusterState, voters: number): boolean => {
-  const since = s.quorum?.status.loss?.since;
   // A member that has not been verified since it started has not had a leader yet.
   const running = intactVoters(s).flatMap(({ pod }) =>
     pod?.container.state === 'running' && !pod.deleting ? [pod] : [],
   );
   const isReconnecting = running.length >= majority(voters) && !running.every(isVerifiedStart);
   const graceMs = RESTART_GRACE_MS + (isReconnecting ? DNS_GRACE_MS : 0);
-  return since === undefined || s.observed.now - Date.parse(since) < graceMs;
+  return outageMs(s) < graceMs;
 };
 
 /** The first etcd version with `/readyz`. The Pod of an earlier one stays ready without quorum. */
@@ -252,7 +257,7 @@ export const quorumLost: Rule<Unlisted> = {
     }
     // Do not offer a recovery while members may still come back, because the user might discard data needlessly.
     const held = heldBySettings(s, voters).map(({ member }) => member.name);
-    if (held.length > 0) {
+    if (held.length > 0 && outageMs(s) < CORRECTION_MS) {
       const cure = `no recovery is needed, because quorum returns once ${held.join(', ')} can start; see the Degraded condition for what to correct`;
       return wait('QuorumLost', `${lost}; ${cure}`, RETRY_MS, { quorumMayReturn: true });
     }

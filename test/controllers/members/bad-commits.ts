@@ -210,7 +210,7 @@ const sequences = {
     await harness.settled();
   }),
 
-  'offers no recovery for members that lack memory, and gives them all the edit that repairs them': test(
+  'offers no recovery at first for members that lack memory, and gives them all the edit that repairs them': test(
     limits('100Mi'),
     async (harness) => {
       harness.kubelet.failPods((pod) => (['100Mi', '200Mi'].includes(limitOf(pod) ?? '') ? OUT_OF_MEMORY : undefined));
@@ -218,6 +218,8 @@ const sequences = {
       await harness.advance(300_000);
       assert.equal(conditionOf(harness, 'Stalled')?.reason, 'OutOfMemory');
       assert.match(conditionOf(harness, 'Available')?.message ?? '', /no recovery is needed/);
+      await harness.advance(1_800_000);
+      assert.match(conditionOf(harness, 'Available')?.message ?? '', /recovery: \{survivor: demo-0/);
 
       harness.edit(limits('200Mi'));
       await harness.advance(300_000);

@@ -1,4 +1,5 @@
 /** Runs the table of objects in the harness, and the cases that involve more than one object. */
+
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
@@ -6,6 +7,8 @@ import type { ClusterRole } from 'kubernetes-types/rbac/v1.js';
 import { parseAllDocuments } from 'yaml';
 import { LABELS } from '../../../api/names.ts';
 import { isOpen } from '../../../functions/composing/external-access.ts';
+import { status } from '../../../kubectl/commands/status/command.ts';
+import { runAs } from '../../../kubectl/commands/user.fixture.ts';
 import { applyMergePatch } from '../../../kubectl/util/merge-patch.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
 import type { Patch } from '../../bad-commits/row.ts';
@@ -116,6 +119,8 @@ const edited =
       assert.deepEqual(harness.etcdCluster?.status?.addedFields, [
         { object: `${resource.kind}/${name}`, fields: [field] },
       ]);
+      const { output } = await runAs(harness, status, { name: CLUSTER }, { now: harness.clock.now });
+      assert.ok(output.includes(`added ${field} to ${resource.kind}/${name}`), output);
       harness.store.put(resource, before);
       await cluster.run(30_000);
     }

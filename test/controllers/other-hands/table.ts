@@ -92,6 +92,14 @@ const schedule = (name: string, droppedBy: Patch): Row => ({
   droppedBy,
 });
 
+const secret = (name: string, key: string): Row => ({
+  name,
+  deleted: 'restored',
+  restored: [{ data: { [key]: 'AAAA' } }],
+  twin: { type: 'Opaque', data: { mine: 'AAAA' } },
+  droppedBy: IN_USE,
+});
+
 export const TABLE: { readonly [K in Kind]: readonly Row[] | Elsewhere | typeof NEVER_CREATED } = {
   services: [
     { ...service('demo', { spec: { publishNotReadyAddresses: false } }), droppedBy: ALWAYS },
@@ -192,13 +200,9 @@ export const TABLE: { readonly [K in Kind]: readonly Row[] | Elsewhere | typeof 
     },
   ],
   secrets: [
-    {
-      name: 'demo-server-in-use',
-      deleted: 'restored',
-      restored: [{ data: { 'tls.crt': 'AAAA' } }],
-      twin: { type: 'Opaque', data: { mine: 'AAAA' } },
-      droppedBy: IN_USE,
-    },
+    ...['server', 'peer', 'operator-client'].map((purpose) => secret(`demo-${purpose}-in-use`, 'tls.crt')),
+    // An edited password is corrected too, but stays in the Secret as a former one.
+    { ...secret('demo-root-in-use', 'password'), restored: [] },
   ],
   endpointslices: [
     {
