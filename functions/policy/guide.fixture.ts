@@ -1,4 +1,4 @@
-/** Reads docs/guides/policies.md and the policies in examples/, so that tests can check them against the operator. */
+/** Reads the pages about policies and those in examples/, so that tests can check them against the operator. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
@@ -8,7 +8,9 @@ import { policy } from './policy.fixture.ts';
 
 const root = join(import.meta.dirname, '../..');
 
-export const guide = await readFile(join(root, 'docs/guides/policies.md'), 'utf8');
+const PAGES = ['guides/policies.md', 'guides/changing-policies.md', 'reference/policy-limits.md'];
+
+export const guide = (await Promise.all(PAGES.map((page) => readFile(join(root, 'docs', page), 'utf8')))).join('');
 
 /** The guide's YAML examples, in order. */
 export const guideExamples = [...guide.matchAll(/^ *```yaml\n([\s\S]*?)^ *```/gm)].map(([, yaml = '']) => parse(yaml));

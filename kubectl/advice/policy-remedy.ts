@@ -37,7 +37,7 @@ export const withPolicyRemedy = (
   const hasOwnField = sources.some(({ policy }) => policy === undefined);
   const isUseful = ({ editsSpec }: Suggestion): boolean => hasOwnField || editsSpec !== true;
   return [
-    { actions, page: 'docs/guides/policies.md#changing-a-policy' },
+    { actions, page: 'docs/guides/changing-policies.md' },
     ...remedies.map((remedy) => ({ ...remedy, actions: remedy.actions.filter(isUseful) })),
   ];
 };

@@ -90,7 +90,7 @@ const POLICY = 'docs/guides/policies.md';
 const SPACE = 'docs/runbooks/database-full.md';
 const CERT_MANAGER = 'docs/guides/cert-manager.md';
 const QUORUM_LOSS = 'docs/runbooks/quorum-loss.md';
-const RESTORES = 'docs/guides/restore.md';
+const RESTORES = 'docs/reference/restores.md#troubleshooting';
 const ROTATION = 'docs/guides/rotation.md';
 const SNAPSHOTS = 'docs/reference/snapshots.md';
 const RECOVERY_STUCK = 'docs/runbooks/recovery-stuck.md';
@@ -492,7 +492,7 @@ const GROUPS = [
     suggest: unlessStartingFromBackups(combine(watch, describeRestores)),
     page: RESTORES,
   },
-  { reasons: ['VolumesExist'], suggest: decideAboutVolumes, page: `${DISASTER}#volumes-of-a-previous-etcd` },
+  { reasons: ['VolumesExist'], suggest: decideAboutVolumes, page: 'docs/guides/existing-data.md#volumes-of-a-previous-etcd' },
   { reasons: ['BackupExists'], suggest: decideAboutBackups, page: DISASTER },
   { reasons: ['ArchiveOpen'], suggest: closeOriginal, page: `${DISASTER}#a-cluster-waits-before-it-starts` },
   {

@@ -38,7 +38,7 @@ test(
     assert.deepEqual(await podsOf(ns, 'mydb'), []);
     await using reader = await createDocsRunner(ns);
     const names = { OWNER: '1001', VOLUME: 'data-mydb-0' };
-    await reader.follow('guides/disaster-recovery.md', 'Volumes of a previous etcd', { names });
+    await reader.follow('guides/existing-data.md', 'Volumes of a previous etcd', { names });
     await followAdvice(terminal, 'mydb', 'kubectl patch');
     await ready(ns, 'mydb', TAKEOVER_WAIT);
     await until(ns, 'mydb', 'Degraded', { status: 'False' });
