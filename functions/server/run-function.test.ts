@@ -147,7 +147,7 @@ test('objects nested 30 levels deep are decoded, but 100 levels are rejected to 
   assert.throws(() => decodeRequest(sent({ input: nested(100) })), /recursion limit/);
 });
 
-test('managedFields and CRD schemas are not decoded, except in what an earlier step desires', () => {
+test('managedFields and CRD schemas are not decoded, except in the composite resource and what an earlier step desires', () => {
   const [name, managedFields] = ['a', [{ manager: 'm'.repeat(20_000) }]];
   const resource = { metadata: { managedFields, name }, spec: { managedFields, versions: [{ schema: {}, name }] } };
   const state = { composite: { resource, ready: 'READY_TRUE' }, resources: { one: { resource } } };
@@ -155,7 +155,7 @@ test('managedFields and CRD schemas are not decoded, except in what an earlier s
     sent({ observed: state, desired: state, requiredResources: { crd: { items: [{ resource }] } } }),
   );
   const trimmed = { ...resource, metadata: { name } };
-  assert.deepEqual([observed?.composite?.resource, observed?.resources?.one?.resource], [trimmed, trimmed]);
+  assert.deepEqual([observed?.composite?.resource, observed?.resources?.one?.resource], [resource, trimmed]);
   assert.deepEqual(requiredResources?.crd?.[0]?.resource, {
     ...trimmed,
     spec: { managedFields, versions: [{ name }] },

@@ -1,6 +1,7 @@
 /**
- * Hides the parts of an encoded request that no step reads, but that take most of the time to decode: `managedFields`
- * and the schemas of CRDs. Each gets a field number that the decoder does not know and therefore skips.
+ * Hides the parts of an encoded request that no step reads, but that take most of the time to decode: the schemas of
+ * CRDs, and all `managedFields` but those of the composite resource. Each gets a field number that the decoder does not
+ * know and therefore skips.
  */
 
 /** A length-delimited protobuf field, by the offsets of its tag and its content. */
@@ -16,14 +17,13 @@ const UNKNOWN_TAG = (15 << 3) | LENGTH_DELIMITED;
 const MAP = { key: 1, value: 2 };
 const VALUE = { struct: 5, list: 6 };
 const REQUEST = { observed: 2, requiredResources: 8 };
-const STATE = { composite: 1, resources: 2 };
+const STATE = { resources: 2 };
 /** The first field of Struct, ListValue, Resource and Resources holds their content. */
 const CONTENT = 1;
 
 const REQUIRED: Path = [REQUEST.requiredResources, MAP.value, CONTENT, CONTENT];
 const MANAGED_FIELDS: Path = ['metadata', MAP.value, VALUE.struct, 'managedFields'];
 const UNREAD: readonly Path[] = [
-  [REQUEST.observed, STATE.composite, CONTENT, ...MANAGED_FIELDS],
   [REQUEST.observed, STATE.resources, MAP.value, CONTENT, ...MANAGED_FIELDS],
   [...REQUIRED, ...MANAGED_FIELDS],
   [...REQUIRED, 'spec', MAP.value, VALUE.struct, 'versions', MAP.value, VALUE.list, CONTENT, VALUE.struct, 'schema'],

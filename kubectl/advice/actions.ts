@@ -47,14 +47,19 @@ export const withWarning = (suggestion: Suggestion, situation: Situation): Sugge
 /** For a change whose value only the user knows. */
 export const editSpec =
   (id: Fix, purpose: string): ActionBuilder =>
-  ({ cluster }, kubectl) => [{ ...fix(id, purpose, kubectl(`edit etcdcluster ${cluster}`)), editsSpec: true }];
+  ({ cluster, owner = `etcdcluster ${cluster}` }, kubectl) => [
+    { ...fix(id, purpose, kubectl(`edit ${owner}`)), editsSpec: true },
+  ];
 
 export const editField = (id: Fix, what: string, verb = 'correct'): ActionBuilder =>
   editSpec(id, `${verb} ${what} in the EtcdCluster`);
 
 export const patchSpec =
   (id: Fix, purpose: string, spec: object): ActionBuilder =>
-  ({ cluster }, kubectl) => {
+  (situation, kubectl) => {
+    const { cluster, owner } = situation;
+    if (owner !== undefined)
+      return editSpec(id, `${purpose}. The EtcdCluster's spec needs ${JSON.stringify(spec)}`)(situation, kubectl);
     const command = kubectl(`patch etcdcluster ${cluster} --type=merge -p '${JSON.stringify({ spec })}'`);
     return [{ ...fix(id, purpose, command), editsSpec: true }];
   };

@@ -17,6 +17,8 @@ export type Situation = {
   /** Whether the cluster serves clients. */
   readonly serving: boolean | undefined;
   readonly state?: State | undefined;
+  /** The resource that composes the EtcdCluster, as kubectl names it. */
+  readonly owner?: string | undefined;
   readonly replicas?: number | undefined;
   readonly isOnlyMember?: boolean | undefined;
   /** The running version, if the spec requests a different one. */
@@ -69,6 +71,13 @@ export type Situation = {
   readonly member?: string | undefined;
   readonly pod?: string | undefined;
   readonly node?: string | undefined;
+};
+
+const findOwner = ({ etcdCluster }: ObservedCluster): string | undefined => {
+  const owner = ifKnown(etcdCluster)?.metadata.ownerReferences?.find(({ controller }) => controller === true);
+  const name = owner && `${owner.kind.toLowerCase()}.${owner.apiVersion.split('/')[0]}/${owner.name}`;
+  // The user pastes it into a shell.
+  return /^[\w.-]+\/[\w.-]+$/.test(name ?? '') ? name : undefined;
 };
 
 /** These say that a member is down, but not why. */
@@ -158,6 +167,7 @@ export const describeSituation = (
     startsFromBackups: startsFromBackups(observed),
     isComparingVolumes: isComparingVolumes(observed),
     blockedSeedPod: findBlockedSeedPod(observed),
+    owner: findOwner(observed),
     hasArchive: observedArchive(observed) !== undefined && !isArchiveSuspended(observed),
     hasLostBackups: observedArchive(observed)?.lastLossTime !== undefined,
     mayBeNodes: mayBeNodes(troubles, members.length),

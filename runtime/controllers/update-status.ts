@@ -37,7 +37,7 @@ export type StatusState = {
   /** The reasons of cluster-wide problems that already have an Event. */
   reportedClusterProblems: Set<string>;
   /** The last member that was seen to lead. */
-  leader?: string | undefined;
+  lastLeaderName?: string | undefined;
 };
 
 export const clusterReference = ({ clusterState }: Decision): EventTarget | undefined => {
@@ -116,9 +116,9 @@ const recordClusterProblemEvents = (
 const recordElection = (ctx: ControllerContext, decision: Decision, state: StatusState): void => {
   const s = decision.clusterState;
   const leader = s.occupied.find((slot) => isLeader(s, slot))?.member.name;
-  const previous = s.occupied.find(({ member }) => member.name === state.leader);
+  const previous = s.occupied.find(({ member }) => member.name === state.lastLeaderName);
   const etcdCluster = clusterReference(decision);
-  state.leader = leader ?? state.leader;
+  state.lastLeaderName = leader ?? state.lastLeaderName;
   if (leader === undefined || leader === previous?.member.name || previous?.serving !== false || !etcdCluster) return;
   const message = `${leader} is the new leader, because ${previous.member.name} has stopped serving`;
   ctx.recordEvent(etcdCluster, { type: 'Normal', reason: 'LeaderMoved', message, action: 'Observe' });

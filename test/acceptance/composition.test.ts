@@ -67,6 +67,7 @@ const commitMissingVersion = async (ns: TestNamespace): Promise<void> => {
     pattern: /spec\.version/,
   });
   await appHas(ns, 'Ready', { status: 'False' });
+  assert.match((await getCluster(ns, NAME)).status?.specChanges?.at(-1)?.manager ?? '', /crossplane\.io/);
   for (const type of ['EtcdAvailable', 'BackupHealthy']) await appHas(ns, type, { status: 'True' });
   await etcdctl(ns, 'put', `/${NAME}/still`, 'served');
   await applyApp(ns);
