@@ -117,8 +117,12 @@ export const deleteObject = async (
   { ctx, observed, signal }: StepContext,
   resource: Resource,
   { name, uid }: ObjectName,
+  gracePeriodSeconds?: number,
 ): Promise<void> => {
-  const done = await ctx.kube.delete({ resource, namespace: observed.namespace, name }, { uid, signal });
+  const done = await ctx.kube.delete(
+    { resource, namespace: observed.namespace, name },
+    { uid, gracePeriodSeconds, signal },
+  );
   if (done !== 'conflict') rememberDeletion(ctx.state, uid);
 };
 
@@ -295,11 +299,15 @@ export const retainVolume = (
     },
   });
 
-export const deletePods = async (stepCtx: StepContext, pods: readonly ObjectName[]): Promise<void> => {
+export const deletePods = async (
+  stepCtx: StepContext,
+  pods: readonly ObjectName[],
+  gracePeriodSeconds?: number,
+): Promise<void> => {
   await Promise.all(
     pods.map(async (pod) => {
       await raiseRevisionFloor(stepCtx, pod.name);
-      await deleteObject(stepCtx, resources.pods, pod);
+      await deleteObject(stepCtx, resources.pods, pod, gracePeriodSeconds);
     }),
   );
 };

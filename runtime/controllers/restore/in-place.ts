@@ -157,8 +157,14 @@ export const beginCutOver = duringRestore<'BeginCutOver'>(async (stepCtx, step, 
   return DONE;
 });
 
+/**
+ * A terminating etcd waits for its clients' streams and tries to hand over leadership, which only lengthens the outage.
+ * With 0, the Pod would disappear before the kubelet has stopped it.
+ */
+const GRACE_SECONDS = 1;
+
 export const stopReplaced = duringRestore<'StopReplaced'>(async (stepCtx, step) => {
-  await deletePods(stepCtx, step.pods);
+  await deletePods(stepCtx, step.pods, GRACE_SECONDS);
   return DELETION_REQUESTED;
 });
 
