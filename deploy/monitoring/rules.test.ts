@@ -39,7 +39,8 @@ test('docs/alerts.md has a section for each alert, and runbook_url points to it'
 test('each section of docs/alerts.md links to a runbook', async () => {
   const [, ...sections] = (await readFile(join(root, 'docs/alerts.md'), 'utf8')).split(/^## /m);
   assert.equal(sections.length, rules.length);
-  for (const section of sections) assert.match(section, /\]\((runbooks\/|guides\/disaster-recovery\.md)/);
+  for (const section of sections)
+    assert.match(section, /\]\((runbooks\/|guides\/disaster-recovery\.md|reference\/rebuilds\.md)/);
 });
 
 test('a critical alert reads the Available condition of each cluster', () => {

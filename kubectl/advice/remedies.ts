@@ -492,7 +492,11 @@ const GROUPS = [
     suggest: unlessStartingFromBackups(combine(watch, describeRestores)),
     page: RESTORES,
   },
-  { reasons: ['VolumesExist'], suggest: decideAboutVolumes, page: 'docs/guides/existing-data.md#volumes-of-a-previous-etcd' },
+  {
+    reasons: ['VolumesExist'],
+    suggest: decideAboutVolumes,
+    page: 'docs/guides/existing-data.md#volumes-of-a-previous-etcd',
+  },
   { reasons: ['BackupExists'], suggest: decideAboutBackups, page: DISASTER },
   { reasons: ['ArchiveOpen'], suggest: closeOriginal, page: `${DISASTER}#a-cluster-waits-before-it-starts` },
   {

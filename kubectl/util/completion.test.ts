@@ -17,6 +17,7 @@ describe('shell completion offers', () => {
       'explain',
       'ui',
       'plan',
+      'validate',
       'recover',
       'snapshot',
       'restore',
