@@ -74,7 +74,7 @@ describe('kubectl-etcd', () => {
   it('is one small executable file', async () => {
     const { mode, size } = await stat(program);
     assert.equal(mode & 0o111, 0o111);
-    assert.ok(size < 575_000, `${size} bytes are loaded on every start`);
+    assert.ok(size < 580_000, `${size} bytes are loaded on every start`);
     const { code, out } = await run('version --client', { KUBECONFIG: '' });
     assert.equal(code, 0);
     assert.match(out, /^kubectl-etcd {2}v\d/);

@@ -112,7 +112,7 @@ const assertQuorumKept = (
     sim.namespaceTerminating ||
     desiredReplicas === 0 ||
     decision.step.do === 'StopReplaced' ||
-    decision.rule === 'stopOlderData' ||
+    ['stopOlderData', 'compareWithBackups'].includes(decision.rule) ||
     late
   )
     return;

@@ -6,7 +6,14 @@ import { allIsolateAlarms } from '../cluster/alarms.ts';
 import { maxOf } from '../cluster/bigints.ts';
 import { wait } from '../cluster/hold.ts';
 import { named, RETRY_MS, type Rule, STARTING_RECHECK_MS } from '../cluster/rule.ts';
-import { type Bootstrapped, type ClusterState, isBootstrapped, isSuspended, type Listed } from '../cluster/state.ts';
+import {
+  type Bootstrapped,
+  type ClusterState,
+  isBootstrapped,
+  isLeader,
+  isSuspended,
+  type Listed,
+} from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import {
   findComparison,
@@ -104,12 +111,18 @@ export const stopOlderData: Rule<Bootstrapped> = {
   },
 };
 
+/** A sidecar that forwards connections to the loopback address lets the leader respond, and its metrics are not read. */
+const forwardedRevision = (s: Bootstrapped): bigint | undefined => {
+  const etcd = s.occupied.find((slot) => isLeader(s, slot))?.pod?.etcd;
+  return etcd?.known === true && etcd.value.raftAppliedIndex >= etcd.value.raftIndex ? etcd.value.revision : undefined;
+};
+
 /** Starting a member is pointless if the backups have another cluster ID. Otherwise the leader's revision decides. */
 const decideAboutBackups = (s: Bootstrapped, result: SearchResult): Step | undefined => {
   const isSuccessor = (result.source?.clusterID ?? s.clusterID) !== s.clusterID;
   const running = s.occupied.flatMap(({ pod }) => (pod?.metrics?.known === true ? [pod.metrics.value] : []));
   // Volumes may differ in age, and the cluster continues with the leader's data.
-  const revision = running.find(({ isCurrent }) => isCurrent)?.revision;
+  const revision = running.find(({ isCurrent }) => isCurrent)?.revision ?? forwardedRevision(s);
   if (revision !== undefined && hasReached(result, s.clusterID, revision))
     return { do: 'EndSearch', pods: [], result: { ...result, reached: true } };
   if (revision === undefined && !isSuccessor)
