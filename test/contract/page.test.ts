@@ -192,6 +192,7 @@ describe('the kubectl etcd ui page', () => {
   test('names the risks of each cluster, and filters by them', async () => {
     const { page } = await open({});
     await page.getByText(/^At risk: \d without a backup/).waitFor();
+    await page.getByText(/^Clusters without a backup: .*team-a\/demo/).waitFor();
     await page.getByRole('searchbox').fill('without a backup');
     assert.equal((await listed(page)).includes('demo'), true);
     assert.match((await page.locator('.protection').first().textContent()) ?? '', /Backup\s*none/);

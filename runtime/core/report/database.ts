@@ -9,9 +9,10 @@ type Database = NonNullable<EtcdQuorumStatus['database']>;
 const MIN_INTERVAL_MS = 60_000;
 const MIN_STEP_BYTES = 4 * 2 ** 20;
 
-/** The size has to move by a hundredth of the quota, or a small database has to double. */
+/** The size has to move by a hundredth of the quota, or a small database has to double. A tenth is always enough. */
 const hasMoved = ({ sizeBytes, quotaBytes }: Database, size: number, quota: number): boolean =>
-  quota !== quotaBytes || Math.abs(size - sizeBytes) >= Math.max(MIN_STEP_BYTES, Math.min(sizeBytes, quota / 100));
+  quota !== quotaBytes ||
+  Math.abs(size - sizeBytes) >= Math.max(Math.min(MIN_STEP_BYTES, quota / 10), Math.min(sizeBytes, quota / 100));
 
 /** The member that is closest to its quota, because one is enough to make etcd reject all writes. */
 export const databaseStatus = (s: ClusterState, recorded: Database | undefined): Database | undefined => {

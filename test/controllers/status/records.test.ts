@@ -62,3 +62,12 @@ it(
     assert.equal(database()?.used, '1%');
   }),
 );
+
+it(
+  'reports a tenth of a small quota',
+  withCluster({ replicas: 1, version: '3.5.35', options: { quotaBackendBytes: 8 * 2 ** 20 } }, async (harness) => {
+    await harness.put('large', 'x'.repeat(1_000_000));
+    await harness.advance(120_000);
+    assert.match(harness.etcdCluster?.status?.database?.used ?? '', /^1\d%$/);
+  }),
+);

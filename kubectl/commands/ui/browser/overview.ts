@@ -6,7 +6,7 @@ import { repeat } from 'lit-html/directives/repeat.js';
 import { pluralize } from '../../../../api/util/pluralize.ts';
 import { formatRetention } from '../../../cluster/deleted.ts';
 import { splitMessage } from '../../../cluster/message.ts';
-import { countRisks, describeProtection, type Figure } from '../../../cluster/risks.ts';
+import { countRisks, describeProtection, type Figure, RISK_LABELS, type Risk } from '../../../cluster/risks.ts';
 import { listedCause } from '../../../cluster/status-text.ts';
 import {
   type ClusterList,
@@ -50,6 +50,17 @@ const clusterRow = (row: ClusterRow, linkTo: LinkTo, now: number): TemplateResul
     <dl class="protection">${describeProtection(row, now).map(figure)}</dl>
   </li>
 `;
+
+const MAX_NAMED = 12;
+
+/** Names the clusters behind each count, because their rows may be several screens apart. */
+const riskList = (rows: readonly ClusterRow[]): Renderable[] =>
+  Object.entries(RISK_LABELS).map(([risk, label]) => {
+    const found = rows.filter(({ risks }) => risks.includes(risk as Risk));
+    const names = found.slice(0, MAX_NAMED).map(({ namespace, name }) => `${namespace}/${name}`);
+    const more = found.length > MAX_NAMED ? `, and ${found.length - MAX_NAMED} more` : '';
+    return found.length === 0 ? nothing : html`<p class="quiet note">Clusters ${label}: ${names.join(', ')}${more}</p>`;
+  });
 
 const filterBar = (rows: readonly ClusterRow[], { filter, setFilter }: FilterControl): TemplateResult => {
   const onInput = ({ target }: Event): void => setFilter({ ...filter, text: (target as HTMLInputElement).value });
@@ -98,6 +109,7 @@ export const overviewPage = (list: ClusterList, linkTo: LinkTo, control: FilterC
     <h1 tabindex="-1">etcd clusters</h1>
     <p class="sentence" role="status">${summarize(list.items)}</p>
     ${countRisks(list.items) === '' ? nothing : html`<p>${statusLabel('warn', `At risk: ${countRisks(list.items)}.`)}</p>`}
+    ${riskList(list.items)}
     ${
       list.isRestricted === undefined
         ? nothing
@@ -112,5 +124,6 @@ export const overviewPage = (list: ClusterList, linkTo: LinkTo, control: FilterC
       (row) => clusterRow(row, linkTo, Date.parse(list.at)),
     )}
   </ul>
+  <p class="quiet note">Used is the database's share of its quota, and 80% is nearly full. A cluster is exposed if clients that you have not admitted can connect. A question mark there means that only a NetworkPolicy keeps them out.</p>
   ${deletedSection(list, control.filter)} ${notShownSection(list.notShown ?? [])}
 `;
