@@ -79,7 +79,11 @@ export const describeProtection = (cluster: Protection & { readonly version?: st
   const noBackup = hasBackupSchedule === undefined ? '?' : hasBackupSchedule ? 'none yet' : 'none';
   return [
     { title: 'Version', text: has('OldVersion') ? `${version} (behind)` : version, isRisk: has('OldVersion') },
-    { title: 'Used', text: database?.used ?? '?', isRisk: has('NearlyFull') },
+    {
+      title: 'Used',
+      text: `${database?.used ?? '?'}${has('NearlyFull') ? ' (nearly full)' : ''}`,
+      isRisk: has('NearlyFull'),
+    },
     { title: 'Backup', text: ago(now, lastBackupTime) ?? noBackup, isRisk: has('NoBackup') },
     { title: 'Exposed', text: { True: 'yes', False: 'no' }[exposed ?? ''] ?? '?', isRisk: has('Exposed') },
   ];
