@@ -274,12 +274,14 @@ export const injectedBugs: Readonly<Record<string, InjectedBug>> = {
       decided.do === 'GiveUpRestore' && s.quorum?.status.operation !== undefined
         ? { ...decided, pods: [], volumes: [], done: true }
         : undefined,
-    // Without the old volume in sight, the EtcdMember is not pointed back to it either.
+    // Without the old volume in sight, the controller cannot return to it either.
     observe: (observed) => {
-      const { restoring } = observed.quorum?.status ?? {};
+      const { restoring, pastRestores } = observed.quorum?.status ?? {};
       const members = observed.members.map((member) => ({
         ...member,
-        volumes: member.volumes.filter(({ clusterID }) => restoring === undefined || clusterID !== restoring.clusterID),
+        volumes: member.volumes.filter(
+          ({ memberID }) => (restoring ?? pastRestores) === undefined || memberID === undefined,
+        ),
       }));
       return { ...observed, members };
     },

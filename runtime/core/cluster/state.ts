@@ -189,7 +189,9 @@ const tokenOf = (observed: Observed, member: string, { name, peerURLs }: EtcdMem
  * - The incarnation that the operation in progress creates or replaces.
  * - Before bootstrap, the one in the recorded attempt, since the member's own record may be from an abandoned attempt.
  * - With a quorum, the one in the member's record, unless etcd lists only a different incarnation of this slot.
- * - Without a quorum, the newest incarnation if its Pod or volume exists, since the member's record is written later.
+ * - Without a quorum, the newest incarnation if its Pod exists, since the member's record is written later.
+ * - Failing that, the one whose volume has served this cluster, so that no restore without a record is started again.
+ * - Failing that, the newest one if its volume exists.
  * - Failing that, the one in the member's record, or else the only one that has a Pod or volume.
  * - If a recovery or restore has lost its record and left a second one, the one that has served.
  */
@@ -222,9 +224,10 @@ const resolveIncarnation = (
   const begun = existing.find(({ name }) => name === member.recordedPod)?.incarnation;
   const onlyOf = (objects: typeof existing): string | undefined =>
     only(objects.filter(({ deleting }) => !deleting).map((object) => object.incarnation));
-  return (
-    begun ?? recorded ?? onlyOf(existing) ?? onlyOf(member.volumes.filter((volume) => volume.memberID !== undefined))
-  );
+  const served = member.volumes.filter((volume) => volume.memberID !== undefined);
+  const own = onlyOf(served.filter((volume) => volume.clusterID === clusterID));
+  const started = member.pods.find(({ name }) => name === member.recordedPod)?.incarnation;
+  return started ?? own ?? begun ?? recorded ?? onlyOf(existing) ?? onlyOf(served);
 };
 
 const verifyIdentity = (

@@ -39,8 +39,14 @@ export const hasOutdatedTrust = (s: ClusterState, slot: Slot): boolean => {
 export const awaitsRestart = (s: ClusterState, slot: Slot): boolean =>
   isOutdated(slot) || hasOutdatedTrust(s, slot) || hasOutdatedAccess(s, slot);
 
-const lastVersion = ({ clusterID }: ClusterState, { status }: ObservedMember): string | undefined =>
-  status.clusterID === clusterID ? status.version : undefined;
+/** A member's own status may not have been written since the upgrade that the current revision has recorded. */
+const lastVersion = ({ clusterID, quorum }: ClusterState, { status }: ObservedMember): string | undefined => {
+  const recorded = status.clusterID === clusterID ? status.version : undefined;
+  const served = quorum?.status.servedSettings?.version;
+  if (quorum === undefined || recorded === undefined || served === undefined) return recorded;
+  const isDowngrading = compareMinors(quorum.spec.version, served) < 0;
+  return !isDowngrading && compareMinors(recorded, served) < 0 ? served : recorded;
+};
 
 /**
  * The version that members run, or `lowest-highest` if they differ, as in the status. This includes the old members of

@@ -74,6 +74,20 @@ const KNOWN: Readonly<Record<string, Sequence>> = {
     shape: { replicas: 3, isInMemory: true },
     version: '3.6.16',
   },
+  'two upgrades and a restore while the only member is on a lost node': {
+    ...one(['loseNode', 219, 38], ['upgrade', 0, 200], ['upgrade', 0, 50], ['restore', 86, 10]),
+    version: '3.5.35',
+  },
+  'a deleted EtcdQuorum while the restored member cannot start': {
+    ...three(
+      ['removeImage', 0, 38],
+      ['restore', 85, 0],
+      ['evictPod', 192, 0],
+      ['revert', 0, 38],
+      ['deleteObject', 84, 42],
+    ),
+    version: '3.5.35',
+  },
   'a restore together with a typo': three(['restore', 0, 0], mistake(CRASH, 0)),
   'an upgrade of one member together with a bad limit': one(mistake(EVICTION, 42), ['upgrade', 0, 42]),
   'a deleted member while its Pod is refused': three(mistake(/^tolerations/, 46), ['deleteObject', 199, 0]),

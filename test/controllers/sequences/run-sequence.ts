@@ -136,7 +136,9 @@ const endFaults = (world: World): void => {
 
 const servesDespiteMistake = async (world: World): Promise<void> => {
   const { cluster, manifest } = world;
-  if (manifest.mistake === undefined || hasNoWayBack(world)) return;
+  // The API server may have refused the commit that ends a pause, because of its mistake.
+  const isPaused = cluster.harness.etcdCluster?.spec.replicas === 0;
+  if (manifest.mistake === undefined || isPaused || hasNoWayBack(world)) return;
   await cluster.run(20_000);
   const isReported = (): boolean => cluster.condition('Stalled')?.status === 'True' || cluster.isSettled();
   // The stand-in of an in-memory rollout stays for as long as the rollout is held back.
