@@ -76,7 +76,13 @@ const recordProblemEvents = (ctx: ControllerContext, decision: Decision, state: 
   const certificates = certificatesCondition(clusterState);
   const owner = clusterReference(decision);
   // A CA rotation is not a problem, and its steps record their own Events.
-  const isFine = certificates === undefined || ['CertificatesValid', 'CaChanging'].includes(certificates.reason);
+  const isFine =
+    certificates === undefined ||
+    ['CertificatesValid', 'CaChanging'].includes(certificates.reason) ||
+    // A new cluster's certificates may still be being issued.
+    (clusterState.clusterID === undefined &&
+      !decision.holds.some(({ reason }) => reason === certificates.reason) &&
+      certificates.reason === 'SecretMissing');
   for (const problem of [isFine ? undefined : certificates, passwordWarning(clusterState)]) {
     if (problem === undefined || owner === undefined) continue;
     const { reason, message } = problem;

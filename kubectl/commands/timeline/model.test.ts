@@ -56,7 +56,10 @@ describe('the timeline', () => {
 
   it('does not blame Kubernetes for the Pods that a restore stops', () => {
     const operation = { kind: 'RestoreInPlace', target: 'demo-0', since: '2026-01-01T03:00:00.500Z' };
-    assert.equal(lines([killing('03:00:00')], { quorum: known({ status: { operation } }) }).length, 1);
+    assert.equal(
+      lines([killing('03:00:00'), killing('03:00:09')], { quorum: known({ status: { operation } }) }).length,
+      1,
+    );
   });
 
   it('shows one line for compactions in a row', () => {

@@ -103,6 +103,15 @@ const isRecorded = (changes: readonly Entry[], name: string, begin: string, end:
       (until === undefined || Date.parse(begin) <= Date.parse(until)),
   );
 
+/** A restore or recovery stops all members. */
+const wasReplacingData = ({ operation, pastChanges = [] }: Partial<EtcdQuorumStatus>, time: number): boolean =>
+  [...pastChanges, ...(operation === undefined ? [] : [{ ...operation, at: undefined }])].some(
+    ({ kind, since, at }) =>
+      (kind === 'RestoreInPlace' || kind === 'RecoverQuorum') &&
+      Date.parse(since) - EVENT_PRECISION_MS <= time &&
+      (at === undefined || time <= Date.parse(at)),
+  );
+
 const memberOfPod = (pod: string): string => pod.slice(0, pod.lastIndexOf('-'));
 
 /** The operator emits a restart event just before deleting the Pod, which may take this long to terminate. */
@@ -110,9 +119,8 @@ const STOP_MS = 60_000;
 
 /**
  * Finds member Pods that stopped without an operator event, because of a manual deletion, a drain or a failed probe.
- * `outages` are the restores and recoveries, which stop all members.
  */
-const podStopEntries = (events: readonly Event[], outages: readonly Entry[]): Entry[] =>
+const podStopEntries = (events: readonly Event[], status: Partial<EtcdQuorumStatus>): Entry[] =>
   events.flatMap((event): Entry[] => {
     const { involvedObject, reason, message = '' } = event;
     if (reason !== 'Killing' || involvedObject.kind !== 'Pod') return [];
@@ -126,12 +134,7 @@ const podStopEntries = (events: readonly Event[], outages: readonly Entry[]): En
     const announced = timesOf((other) => isReason(other) && other !== 'Serving');
     return eventTimes(event).flatMap((at) => {
       const time = Date.parse(at);
-      const isPlanned =
-        announced.some((other) => Math.abs(time - other) <= STOP_MS) ||
-        outages.some(
-          ({ at: from, until = at }) => Date.parse(from) - EVENT_PRECISION_MS <= time && time <= Date.parse(until),
-        );
-      if (isPlanned) return [];
+      if (announced.some((other) => Math.abs(time - other) <= STOP_MS) || wasReplacingData(status, time)) return [];
       const back = Math.min(...timesOf((other) => other === 'Serving').filter((other) => other >= time));
       const end = Number.isFinite(back) && {
         until: new Date(back).toISOString(),
@@ -187,11 +190,6 @@ const restoreEntries = ({ pastRestores = [], recovered = [], loss }: Partial<Etc
   })),
   ...(loss === undefined ? [] : [{ at: loss.since, what: 'QuorumLost', why: 'ongoing', isTrouble: true }]),
 ];
-
-const outagesOf = ({ operation, pastChanges = [] }: Partial<EtcdQuorumStatus>): Entry[] =>
-  changeEntries({ ...omitUndefined({ operation }), pastChanges }).filter(({ what }) =>
-    /^(RestoreInPlace|RecoverQuorum)/.test(what),
-  );
 
 const snapshotEntries = ({ metadata, status = {} }: EtcdSnapshot): Entry[] => {
   const { phase, startTime, completionTime, revision, artifact, proof, conditions = [] } = status;
@@ -277,7 +275,7 @@ export const buildTimeline = (
     ...changes,
     ...(ifKnown(observed.snapshots) ?? []).flatMap(snapshotEntries),
     ...eventEntries(ifKnown(events) ?? [], changes, covered),
-    ...podStopEntries(ifKnown(events) ?? [], outagesOf(status)),
+    ...podStopEntries(ifKnown(events) ?? [], status),
   ];
   return {
     apiVersion: OUTPUT_VERSION,

@@ -1,10 +1,12 @@
 /** What the status and the plugin tell a team about its changes. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { explain } from '../../../kubectl/commands/explain/command.ts';
 import { runAs } from '../../../kubectl/commands/user.fixture.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { INSTANT_PLATFORM } from '../../fakes/fake-platform.ts';
+import { startClusterWith } from '../bad-commits/cluster.ts';
 import { withCluster } from '../canary.ts';
 import { CLUSTER } from '../harness.ts';
 import { stall } from './plan-predictions.ts';
@@ -52,3 +54,12 @@ test(
     ]);
   }),
 );
+
+test('a new cluster reports no missing Secret while its certificates are issued', async (t) => {
+  const cluster = await startClusterWith({ replicas: 1, tls: { managed: true } }, () => undefined);
+  t.after(() => cluster.harness.close());
+  assert.deepEqual(
+    cluster.harness.events.filter(({ type }) => type === 'Warning'),
+    [],
+  );
+});
