@@ -54,6 +54,10 @@ describe('the timeline', () => {
     assert.match(line, /12 s {2}Kubernetes stopped Pod demo-1-abcde: .*; demo-1 serves again$/);
   });
 
+  it('does not blame Kubernetes for a restart that waited for a load balancer', () => {
+    assert.equal(lines([event('RollingOut', 'demo-1 restarts', '03:00:00'), killing('03:03:00')]).length, 1);
+  });
+
   it('does not blame Kubernetes for the Pods that a restore stops', () => {
     const operation = { kind: 'RestoreInPlace', target: 'demo-0', since: '2026-01-01T03:00:00.500Z' };
     assert.equal(

@@ -132,10 +132,14 @@ const podStopEntries = (events: readonly Event[], status: Partial<EtcdQuorumStat
         .filter((other) => readEventDetails(other).subjects.some((name) => [name, memberOfPod(name)].includes(member)))
         .flatMap((other) => eventTimes(other).map(Date.parse));
     const announced = timesOf((other) => isReason(other) && other !== 'Serving');
+    const served = timesOf((other) => other === 'Serving');
+    const restarts = timesOf((other) => other === 'RollingOut');
     return eventTimes(event).flatMap((at) => {
       const time = Date.parse(at);
+      // Behind a load balancer, a member keeps running for minutes after its restart was announced.
+      if (restarts.some((from) => from <= time && !served.some((other) => from < other && other < time))) return [];
       if (announced.some((other) => Math.abs(time - other) <= STOP_MS) || wasReplacingData(status, time)) return [];
-      const back = Math.min(...timesOf((other) => other === 'Serving').filter((other) => other >= time));
+      const back = Math.min(...served.filter((other) => other >= time));
       const end = Number.isFinite(back) && {
         until: new Date(back).toISOString(),
         why: `${message}; ${member} serves again`,
