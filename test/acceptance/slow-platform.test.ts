@@ -30,11 +30,14 @@ import { clientIdentity, createCa, serverIdentity, serverNames, tlsSecret } from
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'needs the slow profile of the local cluster';
 
-/** A change that needs new Pods takes a quarter of an hour here, so twenty are left to the harness by default. */
+/** A change that needs new Pods takes 25 minutes here, so twenty are left to the harness by default. */
 const CHANGES = Number(process.env.ETCD_OPERATOR_SLOW_CHANGES ?? 1);
 const EXTERNAL_NAME = 'etcd.example.org';
-/** Three members each wait for a volume, a pull and the load balancer, and one of them perhaps for its node. */
-const SLOW_WAIT = { deadlineMs: 2_400_000, everyMs: 2_000 };
+/**
+ * Three members each wait for a volume, a pull and the load balancer. Two may have started on one node while another had
+ * disk pressure, and moving one of them takes a further quarter of an hour.
+ */
+const SLOW_WAIT = { deadlineMs: 3_600_000, everyMs: 2_000 };
 
 /** They take turns: changes that need new Pods, and those that are made in place. */
 const KINDS_OF_CHANGE: readonly ((round: number) => object)[] = [
