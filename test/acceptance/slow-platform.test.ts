@@ -14,7 +14,7 @@ import { daemon } from '../cluster/layout.ts';
 import { inNode, requireInit } from '../cluster/node.ts';
 import { slowDown, speedUp } from '../cluster/slow/profile.ts';
 import { SERVICE_SYNC_SECONDS, slowClass } from '../cluster/slow/settings.ts';
-import { conditionOf, edit, etcdCluster, formatCondition, ready, VERSION } from '../e2e/etcd-cluster.ts';
+import { conditionOf, edit, etcdCluster, formatCondition, OLDER_VERSION, ready } from '../e2e/etcd-cluster.ts';
 import { eventually, notYet } from '../e2e/eventually.ts';
 import { recordHistory } from '../e2e/history.ts';
 import {
@@ -64,7 +64,8 @@ const plainEtcd: Pod = {
     containers: [
       {
         name: 'etcd',
-        image: etcdImageName(VERSION),
+        // The registry fails every other pull of an image on a node, and a member there could take the failing turn.
+        image: etcdImageName(OLDER_VERSION),
         command: [
           'etcd',
           '--data-dir=/data/etcd',
