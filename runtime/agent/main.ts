@@ -24,7 +24,7 @@ import { backupsCommand } from './lineage/read-backups.ts';
 import { searchCommand } from './lineage/search.ts';
 import { printError, printJson } from './output.ts';
 import { checkCommand } from './restore/check-data.ts';
-import { fetchCommand } from './restore/fetch-command.ts';
+import { awaitCommand, fetchCommand } from './restore/fetch-command.ts';
 import { placeData, wasPlaced } from './restore/place-data.ts';
 import { compareRestored, fetchToProve, runAndReport } from './restore/prove-snapshot.ts';
 import { withRootToken, writeTokenKey } from './restore/root-token.ts';
@@ -91,6 +91,11 @@ program
       client.close();
     }
   });
+
+program
+  .command('await')
+  .description('wait until the archive specified in the environment is closed, for an hour at most')
+  .action(awaitCommand);
 
 program
   .command('fetch')

@@ -1,5 +1,5 @@
 /**
- * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold keys users]`
+ * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold keys users outages]`
  * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
  * a missed budget is reported but does not fail the command. `pauses`, `large`, `fleet` and `stores` run
  * only if named. `ETCD_OPERATOR_BENCH_AGAINST=COMMIT` compares with that commit; see turns.ts.
@@ -12,6 +12,7 @@ import { benchBootstrap, benchScale } from './cluster.ts';
 import { benchFleet } from './fleet/fleet.ts';
 import { benchFunction } from './function.ts';
 import { type Bench, onCluster } from './on-cluster.ts';
+import { benchOutages } from './outages.ts';
 import { benchLarge } from './pauses/large.ts';
 import { benchPauses } from './pauses/pauses.ts';
 import { benchPolicy } from './policy.ts';
@@ -40,6 +41,7 @@ const benches: Readonly<Record<string, Bench>> = {
   breaker: onCluster(benchBreaker, comparison),
   settled: onCluster(benchSettled, comparison),
   users: onCluster(benchUsers, comparison),
+  outages: onCluster(benchOutages, comparison),
   pauses: onCluster(benchPauses, comparison),
   large: onCluster(benchLarge, comparison),
   fleet: () => benchFleet(comparison),

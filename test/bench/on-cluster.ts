@@ -37,7 +37,7 @@ const switchTo = async (ns: TestNamespace, commit: string | undefined): Promise<
 
 const compare = async (bench: Bench, comparison: Comparison): Promise<readonly Measurement[]> => {
   assert.equal(onlyLocal.skip, false, 'two commits can be compared only on the local cluster');
-  const ns = await freshCluster();
+  const ns = await freshCluster('cert-manager', 's3');
   try {
     return await compareInTurns(comparison, async (commit) => {
       await switchTo(ns, commit);

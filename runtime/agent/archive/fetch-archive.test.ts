@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import { fc } from '../../../test/property.ts';
 import { at, iso, keysAt, mark, openArchiveFixture, randomKeys, revisionRecord } from './archive.fixture.ts';
 import { leaseEntry, rowKey } from './etcd-schema.ts';
+import { waitUntilClosed } from './fetch-archive.ts';
 
 describe('a restore from an archive', () => {
   test('gives the same keys however the segments overlap', async () => {
@@ -151,6 +152,25 @@ describe('a restore from an archive', () => {
     await f.store.remove(f.archive.markerKey({ kind: 'closed', name: '3' }));
     await rm(last.path);
     await assert.rejects(f.restore({ latest: true }), /revision 5 cannot be restored/);
+  });
+
+  test('waits until the history is closed at its end, and for an hour at most', async () => {
+    await using f = await openArchiveFixture();
+    await f.addBase(1);
+    await f.addSegment(1, 5);
+    const close = (name: string) => f.store.putBytes(f.archive.markerKey({ kind: 'closed', name }), Buffer.alloc(0));
+    const secondsWaited = async (closedAt: Record<number, string>): Promise<number> => {
+      let seconds = 0;
+      await waitUntilClosed({ ...f.location, archive: { closed: true } }, f.store, async (ms) => {
+        seconds += ms / 1_000;
+        const revision = closedAt[seconds];
+        if (revision !== undefined) await close(revision);
+      });
+      return seconds;
+    };
+    assert.equal(await secondsWaited({}), 3_600);
+    assert.equal(await secondsWaited({ 10: '3', 77: '5' }), 77);
+    assert.equal(await secondsWaited({}), 0);
   });
 
   test('ignores segments with another encryption setting, unless it needs them', async () => {

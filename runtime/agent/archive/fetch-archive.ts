@@ -186,6 +186,28 @@ const readFinalRevision = async (
   return Number(last ?? 0) > final ? undefined : final;
 };
 
+/** While waiting, only the markers are listed. The history is chosen again now and then, because a restore starts a new one. */
+const CLOSE_POLL = { everyMs: 1_000, perListing: 60, listings: 60 };
+
+/** Returns as soon as the archive is closed, or after an hour. Throws {@link Unrestorable} or a StoreError. */
+export const waitUntilClosed = async (
+  source: StoreLocation,
+  store: SnapshotStore,
+  sleep: (ms: number) => Promise<unknown>,
+): Promise<void> => {
+  const { archive: wanted = {} } = source;
+  for (let listings = 0; listings < CLOSE_POLL.listings; listings += 1) {
+    const archive = new ArchiveStore(store, source, wanted.clusterID ?? (await selectClusterID(store, source, wanted)));
+    const listing = await archive.list();
+    if ((await readFinalRevision(archive, listing)) !== undefined) return;
+    const known = new Set(listing.markers.flatMap(({ kind, name }) => (kind === 'closed' ? name : [])));
+    for (let polls = 0; polls < CLOSE_POLL.perListing; polls += 1) {
+      await sleep(CLOSE_POLL.everyMs);
+      if ((await archive.listMarkers('closed')).some(({ name }) => !known.has(name))) break;
+    }
+  }
+};
+
 /** Appends the digest that ends a snapshot. */
 const appendDigest = async (path: string): Promise<SavedSnapshot> => {
   const hash = createHash('sha256');

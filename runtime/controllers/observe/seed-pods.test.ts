@@ -4,7 +4,8 @@ import type { ContainerState, Pod } from 'kubernetes-types/core/v1.js';
 import { LABELS, SEED_ROLE } from '../../../api/names.ts';
 import { describeSeedProblem } from '../../core/restore/seed-failures.ts';
 import type { Stored } from '../../ports/kube.ts';
-import { observedSeed } from './seed-pods.ts';
+import type { SetupContext } from './helper-pods.ts';
+import { observedSeed, observeSeed } from './seed-pods.ts';
 
 type States = Record<string, ContainerState>;
 
@@ -60,4 +61,20 @@ test('an OOM kill of the fetch step names the limit to raise, and when it happen
     /OOMKilled.*increase spec\.helperPods\.resources\.limits\.memory/,
   );
   assert.equal(seed?.failedAt, 300_000);
+});
+
+test('an archive is reported as open while the Pod waits for it, but not during the first look', async () => {
+  const startedAt = '2030-01-01T00:00:00Z';
+  const reasonAfter = async (seconds: number, init: States) => {
+    const pod = {
+      metadata: { labels: { [LABELS.role]: SEED_ROLE } },
+      status: { phase: 'Pending', initContainerStatuses: statuses(init) },
+    } as unknown as Stored<Pod>;
+    const ctx = { clock: { now: () => Date.parse(startedAt) + seconds * 1_000 } } as SetupContext;
+    return (await observeSeed(ctx, pod, new AbortController().signal))?.problem?.reason;
+  };
+  const running = { running: { startedAt } };
+  assert.equal(await reasonAfter(3, { await: running, fetch: INITIALIZING }), undefined);
+  assert.equal(await reasonAfter(30, { await: running, fetch: INITIALIZING }), 'ArchiveOpen');
+  assert.equal(await reasonAfter(30, { await: exited(0), fetch: running }), undefined);
 });

@@ -5,7 +5,7 @@ import { ANNOTATIONS, CONTAINER, LABELS, SEED_ROLE } from '../../../api/names.ts
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import type { ObservedPod, ObservedSeed, SeedProblem } from '../../core/cluster/observed.ts';
 import { failedStep, outOfMemory, setupProblem } from '../../core/restore/seed-failures.ts';
-import { PLACE_STEP } from '../../core/restore/seeding.ts';
+import { AWAIT_STEP, PLACE_STEP } from '../../core/restore/seeding.ts';
 import type { Stored } from '../../ports/kube.ts';
 import {
   containerStatus,
@@ -18,7 +18,7 @@ import {
 import { milliseconds } from './metadata.ts';
 
 const SEED_CONTAINERS: OwnContainers = {
-  init: ['copy', 'survivor', 'save', 'fetch', 'unpack', 'opened', 'check', 'restore', PLACE_STEP],
+  init: ['copy', 'survivor', 'save', AWAIT_STEP, 'fetch', 'unpack', 'opened', 'check', 'restore', PLACE_STEP],
   main: 'report',
 };
 
@@ -76,7 +76,14 @@ export const observedSeed = (pod: Stored<Pod>): ObservedSeed | undefined => {
   };
 };
 
-/** Like {@link observedSeed}, but also reports what keeps the first step from starting. */
+/** The step ends sooner if the archive is closed. */
+const OPEN_AFTER_MS = 10_000;
+const ARCHIVE_OPEN: SeedProblem = {
+  reason: 'ArchiveOpen',
+  detail: 'the archive has not been closed: pause its cluster with replicas: 0, or restore the latest revision instead',
+};
+
+/** Like {@link observedSeed}, but also reports what keeps the first step from starting or ending. */
 export const observeSeed = async (
   ctx: SetupContext,
   pod: Stored<Pod>,
@@ -84,6 +91,9 @@ export const observeSeed = async (
 ): Promise<ObservedSeed | undefined> => {
   const seed = observedSeed(pod);
   if (seed === undefined || seed.problem !== undefined) return seed;
+  const waitsSince = milliseconds(containerStatus(pod, AWAIT_STEP)?.state?.running?.startedAt);
+  if (waitsSince !== undefined && ctx.clock.now() - waitsSince >= OPEN_AFTER_MS)
+    return { ...seed, problem: ARCHIVE_OPEN };
   const why = await fetchSetupProblem(ctx, pod, ownContainers(pod), signal);
   return why === undefined ? seed : { ...seed, problem: setupProblem(why) };
 };

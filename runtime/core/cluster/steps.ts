@@ -76,6 +76,8 @@ export type SeedSource =
       readonly loginOptional?: true | undefined;
       /** The checksum that the stored bytes must have, if an EtcdSnapshot records one. */
       readonly sha256?: string | undefined;
+      /** Whether the Pod waits for an open archive to be closed, instead of failing. */
+      readonly waits?: true | undefined;
     };
 
 /**

@@ -107,7 +107,11 @@ export const bootstrapSource = (location: StoreLocation): SeedSource => ({
   from: 'snapshot',
   location,
   ...(location.archive === undefined ? {} : { opened: true }),
+  ...(location.archive?.closed === true ? { waits: true } : {}),
 });
+
+/** The step in which a seed Pod waits for the original to close its archive, with its volume attached and ready. */
+export const AWAIT_STEP = 'await';
 
 /** The environment variable that passes the restore request to the agent as JSON. It contains no secrets. */
 export const RESTORE_REQUEST_ENV = 'ETCD_OPERATOR_RESTORE';
@@ -250,12 +254,11 @@ const fromSnapshot = (
     version: of.spec.version,
     ...omitUndefined({ opened, loginOptional, sha256 }),
   };
+  const env = [requestVariable(RESTORE_REQUEST_ENV, request), ...store.env];
   return {
     steps: [
-      {
-        ...(location.archive === undefined ? fetch : withFoldMemory(fetch, of.spec)),
-        env: [requestVariable(RESTORE_REQUEST_ENV, request), ...store.env],
-      },
+      ...(source.waits === true ? [{ ...agent(AWAIT_STEP, [], [...store.mounts]), env }] : []),
+      { ...(location.archive === undefined ? fetch : withFoldMemory(fetch, of.spec)), env },
       ...(opened === true ? verificationSteps(of, { agent, server }, loginOptional === true) : []),
     ],
     volumes: store.volumes,
