@@ -3456,8 +3456,9 @@ spec:
                   enum: [Avoid, Report, Ignore]
                   description: >-
                     What to do about a member whose disk or network is much slower than the others'. Avoid (the default)
-                    reports it as MemberSlow, moves leadership away from it and takes it out of the client Service until
-                    it recovers. Report only reports it. Ignore suits members that are far apart on purpose.
+                    reports it as MemberSlow, moves leadership away from it, restarts it once to move its clients, and
+                    keeps it out of the client Service until it recovers. Report only reports it. Ignore suits members
+                    that are far apart on purpose.
                 suspend:
                   type: boolean
                   description: >-

@@ -150,7 +150,7 @@ export type EtcdClusterNetworkPolicyMetricPodSelectorMatchExpressionOperator =
 export type EtcdClusterNetworkPolicyMetricNamespaceSelectorMatchExpressionOperator =
   'In' | 'NotIn' | 'Exists' | 'DoesNotExist';
 /**
- * What to do about a member whose disk or network is much slower than the others'. Avoid (the default) reports it as MemberSlow, moves leadership away from it and takes it out of the client Service until it recovers. Report only reports it. Ignore suits members that are far apart on purpose.
+ * What to do about a member whose disk or network is much slower than the others'. Avoid (the default) reports it as MemberSlow, moves leadership away from it, restarts it once to move its clients, and keeps it out of the client Service until it recovers. Report only reports it. Ignore suits members that are far apart on purpose.
  */
 export type EtcdClusterSlowMembers = 'Avoid' | 'Report' | 'Ignore';
 export type EtcdClusterCrossplaneCompositionUpdatePolicy = 'Automatic' | 'Manual';
@@ -2392,7 +2392,7 @@ export interface EtcdClusterSpec {
    */
   rebalance?: boolean;
   /**
-   * What to do about a member whose disk or network is much slower than the others'. Avoid (the default) reports it as MemberSlow, moves leadership away from it and takes it out of the client Service until it recovers. Report only reports it. Ignore suits members that are far apart on purpose.
+   * What to do about a member whose disk or network is much slower than the others'. Avoid (the default) reports it as MemberSlow, moves leadership away from it, restarts it once to move its clients, and keeps it out of the client Service until it recovers. Report only reports it. Ignore suits members that are far apart on purpose.
    */
   slowMembers?: EtcdClusterSlowMembers;
   /**

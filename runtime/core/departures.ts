@@ -6,7 +6,7 @@
 import { type Hold, wait } from './cluster/hold.ts';
 import type { ClusterState, Slot } from './cluster/state.ts';
 import type { BeginOperation, ObjectName } from './cluster/steps.ts';
-import { MAX_QUICK_DEFRAG_BYTES } from './defragmentation/connections.ts';
+import { MAX_QUICK_DEFRAG_BYTES } from './defragmentation/threshold.ts';
 import { mayNeedRollout } from './rollout/restarts.ts';
 import { minReadyMs } from './updates/stopping.ts';
 

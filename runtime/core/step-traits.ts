@@ -23,6 +23,7 @@ import {
   successorsOfSurge,
   successorsOfTrial,
 } from './successors.ts';
+import { closesConnections } from './updates/close-connections.ts';
 
 type StepTraits<Do extends Step['do']> = {
   /**
@@ -54,8 +55,8 @@ const DEFAULTS = {
   departure: () => undefined,
 } satisfies StepTraits<Step['do']>;
 
-const restartedByChoice = ({ reason, pods }: StepOf<'DeletePods'>): ObjectName | undefined =>
-  reason === 'RollingOut' || reason === 'Defragmenting' ? pods[0] : undefined;
+export const restartedByChoice = (step: StepOf<'DeletePods'>): ObjectName | undefined =>
+  step.reason === 'RollingOut' || closesConnections(step) ? step.pods[0] : undefined;
 
 const STEP_TRAITS: { readonly [Do in Step['do']]: StepTraits<Do> } = {
   Wait: DEFAULTS,

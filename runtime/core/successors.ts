@@ -24,6 +24,7 @@ import { isUnderWay } from './rollout/state/rollout.ts';
 import { metadataRecord } from './rollout/state/template-metadata.ts';
 import type { Installation } from './store/installation.ts';
 import { desiredSize } from './takeover/state/old-members.ts';
+import { closesConnections } from './updates/close-connections.ts';
 
 export type Successors = {
   readonly namespace: string;
@@ -243,9 +244,7 @@ export const stepAfterRefusal = (s: ClusterState, step: Step, successors: Succes
     const records = { surge: withNoRoom(s, surge, refusal.message) };
     return { do: 'RecordSurge', why: `there is no room for one more member: ${refusal.message}`, records };
   }
-  // A defragmentation can do without the restart.
-  if (step.do === 'DeletePods' && step.reason === 'Defragmenting')
-    return { do: 'DivertClients', pods: step.pods, away: true };
+  if (step.do === 'DeletePods' && closesConnections(step)) return { do: 'DivertClients', pods: step.pods, away: true };
   switch (step.do) {
     // The other members of the step may be admitted, and the real attempt reports the rejection.
     case 'BringUp':

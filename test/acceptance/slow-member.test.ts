@@ -1,4 +1,4 @@
-/** A member whose disk is slow or hangs loses leadership and new clients, and gets the clients back afterwards. */
+/** A member whose disk is slow or hangs loses leadership and clients, and gets the clients back afterwards. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
@@ -9,8 +9,7 @@ import { eventually, notYet } from '../e2e/eventually.ts';
 import { pluginEntry } from '../e2e/forecast.ts';
 import { leaderAndFollower } from '../e2e/identity.ts';
 import { inNamespace } from '../e2e/namespace.ts';
-import { delayFsync, HUNG_MS } from '../e2e/slow-disk.ts';
-import { processOf } from '../e2e/volume.ts';
+import { HUNG_MS, slowDownDisk } from '../e2e/slow-disk.ts';
 
 const WAIT = { deadlineMs: 180_000 };
 
@@ -41,13 +40,17 @@ for (const [title, delayMs, pattern] of [
       const { metadata } = await podOf(ns, leader);
 
       const began = performance.now();
-      const heal = await delayFsync(await processOf(metadata), delayMs);
+      const heal = slowDownDisk(metadata, delayMs);
       t.after(heal);
       const isAvoided = async (): Promise<void> => {
         if (endpoints.members().some(({ name }) => name === metadata.name)) notYet('it is in the client Service');
         if ([leader, undefined].includes((await getCluster(ns, 'demo')).status?.leader)) notYet('it leads');
       };
       await eventually(`${leader} is avoided`, isAvoided, WAIT);
+      if (title === 'slow') {
+        const hasRestarted = async () => (await podOf(ns, leader)).metadata.uid !== metadata.uid || notYet('same Pod');
+        await eventually(`${leader} has restarted`, hasRestarted, WAIT);
+      }
       const seconds = Math.round((performance.now() - began) / 1000);
       t.diagnostic(`avoided after ${seconds} s; median write ${await medianWriteMs()} ms, normally ${normalMs} ms`);
       const expected = { status: 'True', reason: ['MemberSlow', 'NotAnswering'], pattern } as const;
@@ -65,7 +68,9 @@ for (const [title, delayMs, pattern] of [
       await condition(() => getCluster(ns, 'demo'), 'Degraded', { status: 'False' }, WAIT);
       await ready(ns, 'demo', WAIT);
       t.diagnostic(`back in the client Service after ${Math.round((performance.now() - healed) / 1000)} s`);
-      assert.deepEqual(uidsOf(await podsOf(ns, 'demo')), before);
+      const after = uidsOf(await podsOf(ns, 'demo'));
+      const restarted = before.filter((uid) => !after.includes(uid));
+      assert.deepEqual(restarted, title === 'slow' ? [metadata.uid] : []);
       assert.deepEqual((await writes.stop()).lost, []);
     }),
   );

@@ -4,7 +4,7 @@ import { ANNOTATIONS, LABELS, ROLE_DIVERTED, ROLE_VOTER } from '../../../api/nam
 import { mayLeaveService } from '../../core/cluster/maintenance.ts';
 import type { Slot } from '../../core/cluster/state.ts';
 import type { ObjectName, StepOf } from '../../core/cluster/steps.ts';
-import { MAX_QUICK_DEFRAG_BYTES } from '../../core/defragmentation/connections.ts';
+import { MAX_QUICK_DEFRAG_BYTES } from '../../core/defragmentation/threshold.ts';
 import { leavesBeforeStopping, propagationMs, SERVICE_PROPAGATION_MS } from '../../core/updates/stopping.ts';
 import { sleep } from '../../ports/clock.ts';
 import { DONE, type Outcome, patchPod, type StepContext } from '../writes.ts';

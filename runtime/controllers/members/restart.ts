@@ -6,7 +6,9 @@ import type { Placement, StepOf } from '../../core/cluster/steps.ts';
 import type { Refused } from '../../core/evaluate.ts';
 import { joiningSpec } from '../../core/pods/joining-spec.ts';
 import { type Incarnation, incarnationRefs, memberPod, memberVolume } from '../../core/pods/member-pod.ts';
+import { memberStatus } from '../../core/report/member-report.ts';
 import { memoryFill } from '../../core/restore/seeding.ts';
+import { restartedByChoice } from '../../core/step-traits.ts';
 import { agentImageUnknown } from '../../core/store/agent-image.ts';
 import { isKubeError, isRejection, resources } from '../../ports/kube.ts';
 import { FIELD_MANAGER } from '../context.ts';
@@ -22,6 +24,7 @@ import {
   raiseRevisionFloor,
   reserveSlot,
   type StepContext,
+  writeMemberStatus,
 } from '../writes.ts';
 import { divertBeforeStopping } from './divert.ts';
 import { useEarlyVolume } from './early-volume.ts';
@@ -123,11 +126,13 @@ export const restartPods = async (stepCtx: StepContext, step: StepOf<'DeletePods
   // Update the phase before deleting the Pod, because afterwards nothing would show that the downtime is planned.
   if (step.reason === 'RollingOut' && quorum !== undefined && quorum.status.phase !== 'Updating')
     await patchQuorumStatus(stepCtx, {});
-  if (step.reason === 'RollingOut' || step.reason === 'Defragmenting') {
-    const slot = occupied.find(({ pod }) => pod?.uid === step.pods[0]?.uid);
-    const postponed = await divertBeforeStopping(stepCtx, slot);
-    if (postponed !== undefined) return postponed;
-  }
+  const chosen = restartedByChoice(step);
+  const slot = chosen && occupied.find(({ pod }) => pod?.uid === chosen.uid);
+  const postponed = await divertBeforeStopping(stepCtx, slot);
+  if (postponed !== undefined) return postponed;
+  // The new Pod is kept from clients only if the next controller process knows that the member is slow.
+  const status = step.reason === 'MemberSlow' && slot && memberStatus(stepCtx.decision.clusterState, slot);
+  if (slot && status) await writeMemberStatus(stepCtx, slot.member, status);
   await countRepair(stepCtx, step.repair);
   await deletePods(stepCtx, step.pods);
   return DELETION_REQUESTED;

@@ -105,6 +105,12 @@ export const mayLeaveService = (
   );
 };
 
+/** The slow members, as long as all others serve and have a quorum without them. */
+export const dispensableSlowMembers = (s: ClusterState): readonly Slot[] => {
+  const slow = s.occupied.filter((slot) => isAvoided(s, slot));
+  return mayLeaveService(s, slow, { forLong: true }) ? slow : [];
+};
+
 export const isBeingDefragmented = ({ observed }: ClusterState, { member }: Slot): boolean =>
   (observed.defrags ?? []).some(
     ({ status }) =>
@@ -112,6 +118,7 @@ export const isBeingDefragmented = ({ observed }: ClusterState, { member }: Slot
       status.members?.some(({ name, reason }) => name === member.name && reason === 'InProgress'),
   );
 
-/** Whether the member gets no clients for now, because it is next and the others have a quorum and take them. */
+/** Whether the member gets no clients for now, because it is slow or about to be defragmented and the others can do without it. */
 export const staysDiverted = (s: ClusterState, slot: Slot): boolean =>
-  isBeingDefragmented(s, slot) && !isSuspended(s) && mayLeaveService(s, [slot], { forLong: true });
+  dispensableSlowMembers(s).includes(slot) ||
+  (isBeingDefragmented(s, slot) && !isSuspended(s) && mayLeaveService(s, [slot], { forLong: true }));

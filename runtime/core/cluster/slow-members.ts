@@ -5,9 +5,10 @@ import type { ClusterState, Slot } from './state.ts';
 
 export const currentSlowness = (s: ClusterState, { member, incarnation, pod }: Slot): Slowness | undefined => {
   const { latencies, now } = s.observed;
-  if (s.quorum?.spec.slowMembers === 'Ignore' || pod === undefined) return undefined;
+  if (s.quorum?.spec.slowMembers === 'Ignore') return undefined;
   const recorded = member.status.incarnation === incarnation ? member.status.slowness : undefined;
-  return latencies === undefined ? recorded : updateSlowness(recorded, latencies, pod.name, now);
+  // The verdict outlasts a restart, so that the new Pod gets no clients.
+  return latencies === undefined || pod === undefined ? recorded : updateSlowness(recorded, latencies, pod.name, now);
 };
 
 export const isAvoided = (s: ClusterState, slot: Slot): boolean => {

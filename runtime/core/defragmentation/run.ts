@@ -12,9 +12,9 @@ import type { Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { type Measured, measureVoters } from '../repair/space.ts';
-import { closeConnections } from './connections.ts';
+import { closeConnections } from '../updates/close-connections.ts';
 import { clampSize, defragmented, isInProgress, progress, skipped } from './progress.ts';
-import { exceedsThreshold } from './threshold.ts';
+import { exceedsThreshold, MAX_QUICK_DEFRAG_BYTES } from './threshold.ts';
 
 /** The EtcdDefrag to execute: the running one, or else the oldest. */
 export const nextDefrag = (defrags: readonly ObservedDefrag[]): ObservedDefrag | undefined =>
@@ -77,9 +77,11 @@ const defragmentMember = (
   // Only defragmentation shrinks the database file, so the controller must have crashed before recording it.
   if (clampSize(space.size) < (member.dbSizeBefore ?? 0)) return record(defragmented(member, now, space.size));
   const why = `${member.name} is about to be defragmented and will not respond during that time`;
+  const whyRestart = `${member.name} restarts so that its clients move to other members before it is defragmented`;
+  const blocksForLong = space.inUse > MAX_QUICK_DEFRAG_BYTES;
   return (
     handOver(s, target.id, why) ??
-    closeConnections(s, target.slot) ?? {
+    (blocksForLong ? closeConnections(s, target.slot, 'Defragmenting', whyRestart) : undefined) ?? {
       do: 'DefragmentAsked',
       defrag,
       target: member.name,

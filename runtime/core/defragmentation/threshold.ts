@@ -19,3 +19,6 @@ export const exceedsThreshold = (rule: EtcdDefragRule | undefined, space: Space)
   const free = Number(space.size - space.inUse);
   return all || free > bytesOf(freeSpaceAbove) || (isAboveShare(quotaUsageAbove, space) && free >= bytesOf(minReclaim));
 };
+
+/** Up to this size, a defragmentation blocks a member so briefly that moving its clients would cost them more. */
+export const MAX_QUICK_DEFRAG_BYTES = 32n * 2n ** 20n;

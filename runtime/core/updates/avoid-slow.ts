@@ -1,17 +1,15 @@
-/** Keeps leadership and new clients away from slow members. */
+/** Keeps leadership and clients away from slow members. */
 
-import { chooseLeader, mayLeaveService, staysDiverted } from '../cluster/maintenance.ts';
+import { chooseLeader, dispensableSlowMembers, isChanging, staysDiverted } from '../cluster/maintenance.ts';
 import { named, type Rule } from '../cluster/rule.ts';
 import { isReplacingData } from '../cluster/seeding-view.ts';
 import { isAvoided } from '../cluster/slow-members.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
+import type { Step } from '../cluster/steps.ts';
+import { awaitsRestart } from '../rollout/restarts.ts';
+import { isUnderWay } from '../rollout/state/rollout.ts';
+import { closeConnections } from './close-connections.ts';
 import { isAboutToStop } from './stopping.ts';
-
-/** The slow members, as long as all others serve and have a quorum without them. */
-const dispensable = (s: ClusterState): readonly Slot[] => {
-  const slow = s.occupied.filter((slot) => isAvoided(s, slot));
-  return mayLeaveService(s, slow, { forLong: true }) ? slow : [];
-};
 
 /** Returns a member to the client Service once it is neither slow nor about to be defragmented or stopped. */
 export const returnToClients: Rule = {
@@ -19,12 +17,26 @@ export const returnToClients: Rule = {
   evaluate: (s) => {
     // A restore or recovery closes and opens the members itself.
     if (isReplacingData(s.quorum?.status)) return undefined;
-    const diverted = s.occupied.filter(({ pod }) => pod?.diverted === true && !pod.deleting);
-    if (diverted.length === 0) return undefined;
-    const staying = [...dispensable(s), ...diverted.filter((slot) => staysDiverted(s, slot) || isAboutToStop(s, slot))];
-    const pods = diverted.flatMap((slot) => (slot.pod === undefined || staying.includes(slot) ? [] : named(slot.pod)));
+    const pods = s.occupied.flatMap((slot) => {
+      const { pod } = slot;
+      return pod?.diverted !== true || pod.deleting || staysDiverted(s, slot) || isAboutToStop(s, slot)
+        ? []
+        : named(pod);
+    });
     return pods.length === 0 ? undefined : { do: 'DivertClients', pods, away: false };
   },
+};
+
+/**
+ * A slow member takes clients again whenever another one is down. It therefore restarts only if no other restart is
+ * coming, not even that of a second slow member: the two would otherwise take turns for ever.
+ */
+const moveClients = (s: ClusterState, [slot, second]: readonly Slot[]): Step | undefined => {
+  if (slot?.serving !== true || second !== undefined || isLeader(s, slot)) return undefined;
+  if (isChanging(s.observed) || isUnderWay(s.rollout) || s.occupied.some((other) => awaitsRestart(s, other)))
+    return undefined;
+  const why = `${slot.member.name} is slow, and restarts so that its clients move to other members`;
+  return closeConnections(s, slot, 'MemberSlow', why);
 };
 
 export const avoidSlowMembers: Rule<Listed> = {
@@ -37,11 +49,11 @@ export const avoidSlowMembers: Rule<Listed> = {
       const why = `${leader.member.name} is slow, so leadership moves to ${next.member.name}`;
       return { do: 'MoveLeader', from: leader.memberID, to: next.memberID, why };
     }
-    const slow = dispensable(s);
+    const slow = dispensableSlowMembers(s);
     if (!s.occupied.every((slot) => slow.includes(slot) || isHealthyVoter(slot))) return undefined;
     const pods = slow.flatMap(({ pod }) =>
       pod?.voterRole === true && !pod.diverted && !pod.deleting ? named(pod) : [],
     );
-    return pods.length === 0 ? undefined : { do: 'DivertClients', pods, away: true };
+    return moveClients(s, slow) ?? (pods.length === 0 ? undefined : { do: 'DivertClients', pods, away: true });
   },
 };

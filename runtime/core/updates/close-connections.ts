@@ -1,21 +1,20 @@
 /**
- * Moves the clients of a member elsewhere before it is defragmented. etcd closes connections only when it stops, so the
- * member restarts and stays out of the client Service until it is done. See docs/design/rollouts.md#defragmentation.
+ * Moves the open connections of a member to the others. etcd closes connections only when it stops, so the member
+ * restarts and then stays out of the client Service. See docs/design/stopping-members.md#closing-open-connections.
  */
 
 import { activeAlarms } from '../cluster/alarms.ts';
-import { staysDiverted, waitForFollowers } from '../cluster/maintenance.ts';
-import type { ObservedPod } from '../cluster/observed.ts';
+import { mayLeaveService, waitForFollowers } from '../cluster/maintenance.ts';
 import { named } from '../cluster/rule.ts';
 import { type ClusterState, isCordoned, type Slot } from '../cluster/state.ts';
-import type { Step } from '../cluster/steps.ts';
+import type { Step, StepOf } from '../cluster/steps.ts';
 import { isVolumeHeldByPod } from '../pods/member-predicates.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
 
-/** Up to this size, a defragmentation blocks a member so briefly that moving its clients would cost them more. */
-export const MAX_QUICK_DEFRAG_BYTES = 32n * 2n ** 20n;
+const REASONS = ['Defragmenting', 'MemberSlow'] as const;
 
-const blocksForLong = ({ etcd }: ObservedPod): boolean => etcd.known && etcd.value.dbSizeInUse > MAX_QUICK_DEFRAG_BYTES;
+/** Whether the restart serves only to move clients, so that the operator can do without it. */
+export const closesConnections = ({ reason }: StepOf<'DeletePods'>): boolean => REASONS.some((own) => own === reason);
 
 /** Whether a new Pod would find the same data, settings and node. */
 const canRestart = (slot: Slot): boolean =>
@@ -25,12 +24,23 @@ const canRestart = (slot: Slot): boolean =>
   !isOutdated(slot) &&
   !isCordoned(slot);
 
-/** Undefined if the member has had no clients since it was selected, is done in a moment, or must not restart. */
-export const closeConnections = (s: ClusterState, slot: Slot): Step | undefined => {
-  const { pod, member } = slot;
+/** Undefined if the member must not restart, or if it is out of the client Service and no restart is pending. */
+export const closeConnections = (
+  s: ClusterState,
+  slot: Slot,
+  reason: (typeof REASONS)[number],
+  why: string,
+): Step | undefined => {
+  const { pod } = slot;
   const hasHadClients = pod?.diverted !== true || pod.divertedAt !== undefined;
-  if (pod === undefined || !hasHadClients || !blocksForLong(pod) || !staysDiverted(s, slot)) return undefined;
+  if (pod === undefined || !hasHadClients || !mayLeaveService(s, [slot], { forLong: true })) return undefined;
   if (!canRestart(slot) || activeAlarms(s).length > 0) return undefined;
-  const why = `${member.name} restarts so that its clients move to other members before it is defragmented`;
-  return waitForFollowers(s, 'Defragmenting') ?? { do: 'DeletePods', reason: 'Defragmenting', why, pods: [named(pod)] };
+  return (
+    waitForFollowers(s, reason === 'MemberSlow' ? 'Starting' : reason) ?? {
+      do: 'DeletePods',
+      reason,
+      why,
+      pods: [named(pod)],
+    }
+  );
 };

@@ -3,6 +3,7 @@
  * Service still sends them to that member. See docs/design/stopping-members.md#leaving-the-client-service.
  */
 import { isBeingDefragmented, mayLeaveService } from '../cluster/maintenance.ts';
+import { isAvoided } from '../cluster/slow-members.ts';
 import { type ClusterState, isSuspended, type Slot } from '../cluster/state.ts';
 import { awaitsRestart, mayNeedRollout } from '../rollout/restarts.ts';
 
@@ -25,7 +26,10 @@ export const propagationMs = (s: ClusterState): number =>
 /** Whether the member has to stop, and the others can take its clients until then. */
 export const leavesBeforeStopping = (s: ClusterState, slot: Slot): boolean => {
   const hasToStop =
-    s.quorum?.status.operation?.target === slot.member.name || awaitsRestart(s, slot) || isBeingDefragmented(s, slot);
+    s.quorum?.status.operation?.target === slot.member.name ||
+    awaitsRestart(s, slot) ||
+    isBeingDefragmented(s, slot) ||
+    isAvoided(s, slot);
   return hasToStop && slot.serving && !isSuspended(s) && mayLeaveService(s, [slot], { forLong: false });
 };
 

@@ -10,6 +10,7 @@ const WRITE_EVERY_MS = 20;
 /** After this long, the impatient client retries on a new connection. */
 const RETRY_AFTER_MS = 300;
 const NEVER_MS = 120_000;
+const LATE_WRITES = 50;
 
 /** Each pause is the longest time without an acknowledged write. */
 export type Felt = {
@@ -21,9 +22,12 @@ export type Felt = {
   /** For a kube-apiserver on the client Service, and its mean time for a write. */
   readonly apiServerPauseMs: number;
   readonly apiServerMeanMs: number;
+  /** The mean of its last writes, which shows what remains of a fault that lasts. */
+  readonly apiServerLateMeanMs: number;
   /** The same on the headless Service. */
   readonly headlessPauseMs: number;
   readonly headlessMeanMs: number;
+  readonly headlessLateMeanMs: number;
   /** For an fsync of an unrelated file, which shows what the machine itself causes. */
   readonly controlMs: number;
   /** Of three watches, each of which resumes on another member. */
@@ -125,8 +129,10 @@ export const measureDuring = async (
     pinnedPauseMs: Math.max(...pinned.flat()),
     apiServerPauseMs: Math.max(...apiServer),
     apiServerMeanMs: mean(apiServer),
+    apiServerLateMeanMs: mean(apiServer.slice(-LATE_WRITES)),
     headlessPauseMs: Math.max(...headless),
     headlessMeanMs: mean(headless),
+    headlessLateMeanMs: mean(headless.slice(-LATE_WRITES)),
     controlMs: Math.max(...control),
     endedWatches: watches.reduce((a, b) => a + b),
   };

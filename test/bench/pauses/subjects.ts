@@ -24,9 +24,8 @@ import { issuers } from '../../e2e/issuers.ts';
 import { allKinds, type TestNamespace } from '../../e2e/namespace.ts';
 import { oldCluster } from '../../e2e/old-cluster.ts';
 import { readClientTls } from '../../e2e/secure-traffic.ts';
-import { delayFsync } from '../../e2e/slow-disk.ts';
+import { slowDownDisk } from '../../e2e/slow-disk.ts';
 import { takeSnapshot } from '../../e2e/snapshots.ts';
-import { processOf } from '../../e2e/volume.ts';
 
 export const NAME = 'demo';
 export const SLOW = { deadlineMs: 1_800_000, everyMs: 500 };
@@ -70,11 +69,12 @@ const compact: Operation = async (members) => {
   await client.compact((await client.currentRevision()).revision, SLOW);
 };
 
-/** Gives the leader's disk 200 ms for each fsync, for longer than the operator needs to notice it. */
-const slowDisk: Operation = async (members) => {
-  const heal = await delayFsync(await processOf({ name: leaderOf(members).pod }), 200);
-  await pause(90_000).finally(heal);
-};
+/** Longer than the operator needs to notice a slow disk and to act. */
+const SLOW_DISK_MS = 90_000;
+
+/** Gives the leader's disk 200 ms for each fsync. */
+const slowDisk: Operation = (members) =>
+  pause(SLOW_DISK_MS).finally(slowDownDisk({ name: leaderOf(members).pod }, 200));
 
 export const operatorSubject = async (
   ns: TestNamespace,

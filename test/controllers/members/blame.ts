@@ -13,6 +13,7 @@ import { assertCanary, withCluster } from '../canary.ts';
 import { reportCpuUse } from '../cpu-use.ts';
 import type { Harness } from '../harness.ts';
 import { fullTls, putCertificates, reissueCertificates } from '../security/tls-secrets.ts';
+import { makeSlow, podAt } from './slow-disks.ts';
 
 type Test = (pod: Pod) => boolean;
 
@@ -73,8 +74,6 @@ const follower = (harness: Harness) => harness.podOf(harness.leader() === 2 ? 1 
 const failPod = (harness: Harness, name: string, failure: PodFailure) =>
   harness.kubelet.failPods(({ metadata }) => (metadata.name === name ? failure : undefined));
 
-const podAt = (harness: Harness, url: string) => harness.pods.find(({ status }) => url.includes(`/${status?.podIP}:`));
-
 /** The readiness probe of such Pods fails, although etcd runs. */
 const makeUnready = (harness: Harness, isUnready: Test) => {
   const { probe } = harness.etcd;
@@ -82,28 +81,6 @@ const makeUnready = (harness: Harness, isUnready: Test) => {
   Object.assign(probe, {
     readyz: (url: string) => (isUnready(podAt(harness, url) ?? {}) ? Promise.resolve({ ok: false }) : readyz(url)),
   });
-};
-
-/** Clients keep writing, and an fsync takes 200 ms in such Pods and 2 ms in the others. */
-const makeSlow = (harness: Harness, isSlow: Test) => {
-  const { probe } = harness.etcd;
-  const { metrics } = probe;
-  const totals = new Map<string, { count: number; seconds: number }>();
-  Object.assign(probe, {
-    metrics: async (url: string) => {
-      const { count = 0, seconds = 0 } = totals.get(url) ?? {};
-      const fsync = { count: count + 1, seconds: seconds + (isSlow(podAt(harness, url) ?? {}) ? 0.2 : 0.002) };
-      totals.set(url, fsync);
-      return { ...(await metrics(url)), latencies: { fsync, peers: new Map() } };
-    },
-  });
-  return async (goal: () => boolean) => {
-    for (let round = 0; round < 300 && !goal(); round += 1) {
-      for (let write = 0; write < 10; write += 1) await harness.put('load', '').catch(() => undefined);
-      await harness.advance(4_000);
-    }
-    assert.ok(goal(), harness.reconcileLog.slice(-5).join('\n'));
-  };
 };
 
 const soaks = (change: Record<string, unknown>, has: Test, spec: Record<string, unknown> = {}) =>
@@ -457,9 +434,10 @@ const platform = {
     const name = follower(harness);
     const writeUntil = makeSlow(harness, ({ metadata }) => metadata?.name === name);
     await writeUntil(() => harness.members.some(({ status }) => status?.slowness));
+    forbidBlame(harness);
     harness.edit(OPTION);
     await writeUntil(() => harness.pods.length === 3 && harness.pods.every(hasOption));
-    assert.equal(harness.kubelet.starts.length, 6);
+    assert.equal(harness.kubelet.starts.filter(({ pod }) => pod !== name).length, 4, 'the others restart once');
   }),
 };
 
