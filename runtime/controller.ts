@@ -4,7 +4,7 @@ import type { WatchCache } from './adapters/kube/watch-cache.ts';
 import type { WatchIncident } from './adapters/kube/watch-loop.ts';
 import { registerArchiveMetrics } from './controllers/archiver/metrics.ts';
 import { parseClusterKey } from './controllers/context.ts';
-import { clusterKeyForRequest, enqueueOnChanges, type Queue } from './controllers/event-handlers.ts';
+import { clusterKeyForRequest, clustersWithPodOn, enqueueOnChanges, type Queue } from './controllers/event-handlers.ts';
 import { registerFleetMetrics } from './controllers/manager/fleet-metrics.ts';
 import {
   updateClusterMetrics,
@@ -78,7 +78,9 @@ export const startController = async (own: Process, shard: Shard): Promise<Contr
   // matchesGlob compiles its pattern at every call.
   const isManaged = (cluster: string): boolean => options.clusters === '*/*' || matchesGlob(cluster, options.clusters);
   const enqueue = (queue: Queue, key: string): void => {
-    if (!inShard(parseClusterKey(key).namespace)) return;
+    const { namespace } = parseClusterKey(key);
+    if (!inShard(namespace)) return;
+    ctx.state.unchanged.clear(namespace);
     const cluster = clusterKeyForRequest(queue, key, caches);
     if (cluster === undefined || isManaged(cluster)) queues[queue].enqueue(key);
   };
@@ -123,6 +125,13 @@ export const startController = async (own: Process, shard: Shard): Promise<Contr
       storeSecrets.onChange((cluster) => enqueue('claims', cluster));
       keySecrets.onChange((schedule) => enqueue('schedules', schedule));
       userCertificates.onChange((cluster) => enqueue('users', cluster));
+      // A budget of any name may select the members, which their next poll reports.
+      caches.budgets.onChange((_, before, after) =>
+        ctx.state.unchanged.clear((after ?? before)?.metadata.namespace ?? ''),
+      );
+      ctx.state.nodeContacts.onFailure((node) => {
+        for (const cluster of clustersWithPodOn(node, caches)) enqueue('clusters', cluster);
+      });
       enqueueOnChanges(caches, enqueue);
       if (shard.index > 0) return;
       void runPolicyCounter({ kube, caches, clock, log, metrics }, stopping.signal);

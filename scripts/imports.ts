@@ -99,6 +99,7 @@ const LAYERS: Readonly<Record<string, readonly (string | readonly string[])[]>> 
     'context.ts',
     'process-state.ts',
     'silent-nodes.ts',
+    'node-contacts.ts',
     'manager',
   ],
   'kubectl/': [

@@ -170,6 +170,7 @@ export type EtcdClientFactory = {
    * connects only when a probe is due.
    */
   probeTls(cluster: ClusterName, pod: MemberEndpoint, check: TlsCheck, call: EtcdCall): Promise<string | undefined>;
+  isTlsProbeDue(cluster: ClusterName, container: string, now: number): boolean;
   /**
    * Sets the members that serve clients. A learner cannot verify passwords, so its clients get their auth token from
    * these.
@@ -199,6 +200,8 @@ export type HashCheckContext = Pick<ControllerContext, 'probe' | 'log'> & {
 export type HashCheck = {
   /** Starts a round in the background if one is due, and returns the cluster's last confirmed verdict. */
   poll(ctx: HashCheckContext, observed: Observed): HashVerdict | undefined;
+  /** Whether `poll` would start a round, or may have a difference to report. */
+  isDue(key: string, now: number): boolean;
   /** Hashes a large member that has just restarted. It must follow `poll`, and precede opening the member to clients. */
   scanRestarted(ctx: HashCheckContext, observed: Observed, signal: AbortSignal): Promise<void>;
   /** When this process last found all members in agreement, in milliseconds since the epoch, by {@link clusterKey}. */

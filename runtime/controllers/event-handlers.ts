@@ -117,11 +117,13 @@ const isAwaited = (snapshot: Stored<EtcdSnapshot>, caches: HandlerCaches): boole
   return isWaitedFor || hasLostQuorum(snapshot, caches);
 };
 
-const clustersOnNode: MapFunc<Node> = ({ metadata }, { pods }) =>
+export const clustersWithPodOn = (node: string, { pods }: HandlerCaches): readonly string[] =>
   pods
     .list()
-    .filter(({ spec }) => spec?.nodeName === metadata.name)
+    .filter(({ spec }) => spec?.nodeName === node)
     .flatMap((pod) => clusterKeyFromLabel(pod) ?? []);
+
+const clustersOnNode: MapFunc<Node> = ({ metadata }, caches) => clustersWithPodOn(metadata.name, caches);
 
 /** The kubelet updates its Node every few minutes, but only changes to readiness and draining matter. */
 const nodeChanged = (before: Stored<Node> | undefined, after: Stored<Node> | undefined): boolean => {

@@ -6,7 +6,25 @@ import type { Latencies } from '../core/cluster/latency.ts';
 import type { Observed, WrittenEntries } from '../core/cluster/observed.ts';
 import { createStatusThrottle } from '../core/report/status-throttle.ts';
 import type { KubeObject, Stored } from '../ports/kube.ts';
+import { createNodeContacts, type NodeContacts } from './node-contacts.ts';
 import { createSilentNodes, type SilentNodes } from './silent-nodes.ts';
+
+/** The clusters in whose namespace no watched object has changed since their last full observation began. */
+type Unchanged = {
+  add(namespace: string, cluster: string): void;
+  has(namespace: string, cluster: string): boolean;
+  clear(namespace: string): void;
+};
+
+const createUnchanged = (): Unchanged => {
+  const byNamespace = new Map<string, Set<string>>();
+  return {
+    add: (namespace, name) =>
+      void byNamespace.set(namespace, (byNamespace.get(namespace) ?? new Set<string>()).add(name)),
+    has: (namespace, name) => byNamespace.get(namespace)?.has(name) === true,
+    clear: (namespace) => void byNamespace.delete(namespace),
+  };
+};
 
 export type ProcessState = {
   /**
@@ -32,6 +50,8 @@ export type ProcessState = {
    */
   readonly unresponsive: Map<string, WrittenEntries>;
   readonly silentNodes: SilentNodes;
+  readonly nodeContacts: NodeContacts;
+  readonly unchanged: Unchanged;
   /**
    * The cached authentication status of each cluster and when it was fetched, by `clusterKey`. The query goes
    * through the Raft log, so a cluster in steady state must not be queried on every reconcile.
@@ -69,6 +89,8 @@ export const createProcessState = (): ProcessState => ({
   cpuUse: new Map(),
   unresponsive: new Map(),
   silentNodes: createSilentNodes(),
+  nodeContacts: createNodeContacts(),
+  unchanged: createUnchanged(),
   authStatusCache: new Map(),
   revocationRounds: new Map(),
   fullNames: new Set(),

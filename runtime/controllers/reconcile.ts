@@ -7,7 +7,7 @@ import type { Reason } from '../../api/reasons.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { activeAlarms } from '../core/cluster/alarms.ts';
 import { sizeRecheckMs } from '../core/cluster/history.ts';
-import type { Observed } from '../core/cluster/observed.ts';
+import type { Observed, ObservedPod } from '../core/cluster/observed.ts';
 import type { Step } from '../core/cluster/steps.ts';
 import { isAction } from '../core/cluster/steps.ts';
 import type { Setback } from '../core/evaluate.ts';
@@ -23,7 +23,6 @@ import { recordNamespace } from './certificates/copied-secrets.ts';
 import { createSecretOwnership } from './certificates/secret-owners.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from './context.ts';
 import { executeStep } from './execute.ts';
-import { observe } from './observe-cluster.ts';
 import { planChecked } from './preflight.ts';
 import { incarnationKey } from './process-state.ts';
 import { createRest, type Rest } from './rest.ts';
@@ -45,8 +44,8 @@ export type ReconcileResult = {
   readonly reason?: Reason | undefined;
   /** The delay before the next reconcile. Zero requeues immediately. */
   readonly requeueAfterMs: number;
-  /** The observation, if it was not planned because the cluster is at rest. `decision` is then an earlier one. */
-  readonly unplanned?: Observed;
+  /** Set if the cluster was only polled, because it is at rest. `decision` is then an earlier one. */
+  readonly isAtRest?: true;
 };
 
 /**
@@ -96,19 +95,24 @@ const reasonOf = (step: Step): Reason | undefined => ('reason' in step ? step.re
  * Tracks the highest revision of each member whose identity is verified. Unverified members are skipped because the
  * revision of another cluster's data must never become a volume's revision floor.
  */
-const trackRevisions = (ctx: ControllerContext, { clusterState }: Decision, observed: Observed): void => {
-  const pods = observed.members.flatMap((member) => member.pods);
+const trackRevisions = (
+  ctx: ControllerContext,
+  { clusterState }: Decision,
+  pods: readonly ObservedPod[],
+  now: number,
+): void => {
+  const { namespace, cluster: name } = clusterState.observed;
   for (const slot of clusterState.occupied) {
     const pod = pods.find(({ uid }) => uid === slot.pod?.uid);
     if (pod?.etcd.known !== true || slot.identity.is !== 'verified') continue;
     const { revision, clusterId } = pod.etcd.value;
-    const incarnation = incarnationKey(observed.namespace, pod.name);
+    const incarnation = incarnationKey(namespace, pod.name);
     if (revision > (ctx.state.revisions.get(incarnation) ?? 0n)) ctx.state.revisions.set(incarnation, revision);
-    const key = clusterKey({ namespace: observed.namespace, name: observed.cluster });
+    const key = clusterKey({ namespace, name });
     const last = ctx.state.lastSeen.get(key);
     // Deleting and recreating an EtcdCluster creates a new etcd cluster, whose revisions start over.
     if (last === undefined || last.clusterID !== clusterId || revision >= last.revision) {
-      ctx.state.lastSeen.set(key, { clusterID: clusterId, revision, at: observed.now });
+      ctx.state.lastSeen.set(key, { clusterID: clusterId, revision, at: now });
     }
   }
 };
@@ -246,7 +250,8 @@ export const createReconciler = (
   const ownership = createSecretOwnership(ctx);
   const tracer = createChangeTracer(ctx, (end) => listeners.onChangeEnd?.(end));
   const states = new Map<string, ReconcileState>();
-  const stateOf = (key: string): ReconcileState => {
+  const stateOf = (cluster: ClusterName): ReconcileState => {
+    const key = clusterKey(cluster);
     const present = states.get(key);
     if (present !== undefined) return present;
     const fresh: ReconcileState = {
@@ -257,7 +262,7 @@ export const createReconciler = (
       reportedClusterProblems: new Set(),
       leader: undefined,
       setbacks: [],
-      rest: createRest(),
+      rest: createRest(ctx, cluster),
     };
     states.set(key, fresh);
     return fresh;
@@ -278,9 +283,14 @@ export const createReconciler = (
     signal: AbortSignal,
   ): Promise<ReconcileResult> => {
     const key = clusterKey(cluster);
-    const state = stateOf(key);
+    const state = stateOf(cluster);
     const { step } = decision;
-    trackRevisions(ctx, decision, observed);
+    trackRevisions(
+      ctx,
+      decision,
+      observed.members.flatMap(({ pods }) => pods),
+      observed.now,
+    );
     trackLeader(decision, state);
     const isBriefWait = step.do === 'Wait' && step.isBrief === true;
     state.waitingSince = isBriefWait ? (state.waitingSince ?? ctx.clock.elapsed()) : undefined;
@@ -291,17 +301,21 @@ export const createReconciler = (
   };
 
   const run = async (cluster: ClusterName, signal: AbortSignal): Promise<ReconcileResult> => {
-    const { setbacks, rest } = stateOf(clusterKey(cluster));
-    const observed = await observe(ctx, cluster, signal);
-    const earlier = rest.continueWith(observed);
-    if (earlier !== undefined) {
-      trackRevisions(ctx, earlier, observed);
-      // These two depend on more than the observation.
+    const { setbacks, rest } = stateOf(cluster);
+    const intervalMs = resyncMs();
+    const confirmed = await rest.poll(intervalMs, signal);
+    if (confirmed !== undefined) {
+      const { decision, pods } = confirmed;
+      const { observed } = decision.clusterState;
+      const now = ctx.clock.now();
+      trackRevisions(ctx, decision, pods, now);
+      // These two retry their writes, whatever the planner decides.
       await recordNamespace(ctx, observed, signal);
       await ownership.ensure(observed, signal);
-      const requeueAfterMs = Math.min(resyncMs(), sizeRecheckMs(observed));
-      return { decision: earlier, outcome: 'idle', requeueAfterMs, unplanned: observed };
+      const requeueAfterMs = Math.min(intervalMs, sizeRecheckMs({ history: observed.history, now }));
+      return { decision, outcome: 'idle', requeueAfterMs, isAtRest: true };
     }
+    const observed = await rest.observe(signal);
     const decision = await planChecked(ctx, observed, { setbacks }, signal);
     const since = { now: ctx.clock.now(), elapsed: ctx.clock.elapsed() };
     const nowMs = (): number => since.now + ctx.clock.elapsed() - since.elapsed;

@@ -9,6 +9,7 @@ import {
   departureOfOperation,
   departureOfPods,
 } from './departures.ts';
+import { closesConnections } from './members/close-connections.ts';
 import * as events from './report/step-events.ts';
 import type { Installation } from './store/installation.ts';
 import {
@@ -23,7 +24,6 @@ import {
   successorsOfSurge,
   successorsOfTrial,
 } from './successors.ts';
-import { closesConnections } from './updates/close-connections.ts';
 
 type StepTraits<Do extends Step['do']> = {
   /**

@@ -12,6 +12,7 @@ import { isReplacingData } from './cluster/seeding-view.ts';
 import type { ClusterState, Slot } from './cluster/state.ts';
 import type { ObjectName, Step, StepOf } from './cluster/steps.ts';
 import { mayRemoveFirst, withNoRoom } from './cluster/surge.ts';
+import { closesConnections } from './members/close-connections.ts';
 import { isRedundant } from './members/stand-in.ts';
 import { restartConfig } from './pods/member-config.ts';
 import { memberPod, memberVolume, type VolumeInput } from './pods/member-pod.ts';
@@ -24,7 +25,6 @@ import { isUnderWay } from './rollout/state/rollout.ts';
 import { metadataRecord } from './rollout/state/template-metadata.ts';
 import type { Installation } from './store/installation.ts';
 import { desiredSize } from './takeover/state/old-members.ts';
-import { closesConnections } from './updates/close-connections.ts';
 
 export type Successors = {
   readonly namespace: string;

@@ -215,9 +215,11 @@ const ETCD_WRITES = new Set([
 export const createHarness = ({
   tracing,
   maxRollouts,
+  hasNeighbours,
   ...more
 }: Pick<UserContext, 'tracing' | 'acquireDefragPermit' | 'watchedNamespace'> & {
   readonly maxRollouts?: number;
+  readonly hasNeighbours?: boolean;
 } = {}): Harness => {
   const clock = fakeClock(Date.UTC(2030, 0, 1));
   let uids = 0;
@@ -504,6 +506,8 @@ export const createHarness = ({
     const all = Object.values(caches) as readonly Pick<WatchCache<KubeObject>, 'onChange' | 'synced' | 'stop'>[];
     await Promise.all(all.map(({ synced }) => synced));
     const userCaches: readonly unknown[] = [caches.users, caches.namespaces];
+    const state = createProcessState();
+    for (const cache of all) cache.onChange(() => state.unchanged.clear(NAMESPACE));
     for (const cache of all) cache.onChange(() => (userCaches.includes(cache) ? enqueueUsers(0) : enqueue(0)));
     caches.quorums.onChange(() => enqueueUsers(0));
 
@@ -511,7 +515,10 @@ export const createHarness = ({
     secrets.onChange(() => enqueue(0));
     const userSecrets = createNamedSecrets({ kube: direct, clock, random: () => 0.5 });
     const userCertificates = createUserCertificates({ kube: direct, clock });
-    for (const source of [secrets, userSecrets, userCertificates]) source.onChange(() => enqueueUsers(0));
+    for (const source of [secrets, userSecrets, userCertificates]) {
+      source.onChange(() => state.unchanged.clear(NAMESPACE));
+      source.onChange(() => enqueueUsers(0));
+    }
 
     const logAt =
       (level: string) =>
@@ -546,10 +553,12 @@ export const createHarness = ({
       limitRollouts: maxRollouts === undefined ? undefined : createRolloutLimit(kube, caches.quorums, maxRollouts),
       apiServer: 'https://10.96.0.1:443',
       generateToken: () => (++tokens + 36 ** 4).toString(36).slice(-5),
-      state: createProcessState(),
+      state,
       alarmProbes: [createFreePagesProbe(clock.elapsed), createDataHashProbe(clock.elapsed)],
       hashCheck: createHashCheck(clock.elapsed),
     };
+    // As in a fleet, where the polls of other clusters show that the nodes are alive.
+    if (hasNeighbours) state.nodeContacts.isCoveredByOther = () => true;
     const reconciler = createReconciler(ctx, () => 60_000, {
       onChangeEnd: ({ kind, outcome }) => {
         if (!crashed) changes.push(`${kind} ${outcome}`);

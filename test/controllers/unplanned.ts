@@ -1,4 +1,4 @@
-/** Checks each reconcile that the controller ends after the observation, by doing the rest of it without effects. */
+/** Checks each reconcile of a cluster at rest, by planning its last observation at the current time, without effects. */
 import type { ControllerContext } from '../../runtime/controllers/context.ts';
 import type { ReconcileResult } from '../../runtime/controllers/reconcile.ts';
 import { type StatusState, updateStatus } from '../../runtime/controllers/update-status.ts';
@@ -7,10 +7,10 @@ import { plan } from '../../runtime/core/plan.ts';
 /** Describes what the full reconcile would have done, which is nothing unless the controller has a bug. */
 export const findMissedWork = async (
   ctx: ControllerContext,
-  { decision: earlier, unplanned }: ReconcileResult,
+  { decision: earlier, isAtRest }: ReconcileResult,
 ): Promise<string[]> => {
-  if (unplanned === undefined) return [];
-  const decision = plan(unplanned);
+  if (isAtRest !== true) return [];
+  const decision = plan({ ...earlier.clusterState.observed, now: ctx.clock.now() });
   if (decision.step.do !== 'Settled') return [`${decision.rule} → ${decision.step.do}`];
   const missed: string[] = [];
   const dry: ControllerContext = {

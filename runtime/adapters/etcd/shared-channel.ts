@@ -15,8 +15,8 @@ export type IdlePolicy = {
 
 /** A connection takes about 60 KiB, or twice that with TLS. This many serve 130 clusters of three. */
 const MAX_KEPT = 400;
-/** Longer than the longest interval between two polls. */
-const IDLE_MS = 150_000;
+/** Longer than the longest interval between two calls to a follower of a cluster at rest. */
+const IDLE_MS = 450_000;
 /** Long enough for the calls of one reconcile, and for the polling during a change, to share a connection. */
 const CROWDED_IDLE_MS = 2_000;
 

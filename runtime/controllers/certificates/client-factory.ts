@@ -198,7 +198,7 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
       const tls = connection?.access?.tls;
       if (connection === undefined || tls === undefined || !servesTls(pod)) return undefined;
       const inUse = connection.certificates.find(({ role }) => role === 'server')?.inUse;
-      return connection.probe(check, inUse?.known === true ? inUse.value?.version : undefined, async () => {
+      return connection.probe.run(check, inUse?.known === true ? inUse.value?.version : undefined, async () => {
         // In a large fleet, most polls open a new connection anyway.
         if (check.error === undefined && factory.client(cluster, pod).hasConnectedWithin?.(NEW_CONNECTION_MS)) return;
         for (let skipped = 0; ; skipped += 1) {
@@ -221,6 +221,7 @@ export const createEtcdClientFactory = ({ secrets, etcd, read }: EtcdClientFacto
         }
       });
     },
+    isTlsProbeDue: (cluster, container, now) => find(cluster)?.probe.isDue(container, now) === true,
     setVoters: (cluster, pods) => {
       findOrAdd(cluster).voters = pods;
     },

@@ -12,6 +12,10 @@ import { isServing } from '../observe/pods.ts';
 
 const AUTH_STATUS_TTL_MS = 300_000;
 
+export const isAuthCheckDue = ({ state, clock }: ControllerContext, cluster: ClusterName): boolean =>
+  clock.elapsed() - (state.authStatusCache.get(clusterKey(cluster))?.at ?? Number.POSITIVE_INFINITY) >=
+  AUTH_STATUS_TTL_MS;
+
 /** Returns the members that serve clients. This excludes learners, which cannot verify passwords. */
 export const servingVoters = (pods: readonly Stored<Pod>[]): readonly MemberEndpoint[] =>
   pods.flatMap((pod) => {
@@ -67,8 +71,8 @@ export const observedAuth = async (
   // Without mutual TLS, a member rejects every request that has no password, so enabled authentication is detected
   // without this query.
   const mutualTls = tls?.client?.operatorClientSecretName !== undefined;
-  if (auth === undefined && !recorded && !mutualTls) return undefined;
   const key = clusterKey(cluster);
+  if (auth === undefined && !recorded && !mutualTls) return void ctx.state.authStatusCache.delete(key);
   // The setting is part of the data, and a snapshot may predate it.
   if (isReplacingData(quorum?.status)) {
     ctx.state.authStatusCache.delete(key);

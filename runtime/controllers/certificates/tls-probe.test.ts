@@ -14,7 +14,7 @@ const member = () => {
     second: number,
     { open, fresh, version = '1' }: { open?: EtcdError; fresh?: EtcdError; version?: string } = {},
   ) =>
-    probe({ container: 'a', now: second * 1_000, error: open }, version, async () => {
+    probe.run({ container: 'a', now: second * 1_000, error: open }, version, async () => {
       connections.push(second);
       if (fresh !== undefined) throw fresh;
     });

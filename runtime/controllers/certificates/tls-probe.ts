@@ -21,12 +21,12 @@ const UNCONFIRMED_MS = 60_000;
 /** Errors that leave it unknown whether the handshake works. Any other error means that etcd responded. */
 const INCONCLUSIVE: readonly EtcdErrorReason[] = ['Unreachable', 'Timeout', 'Cancelled', 'Closed'];
 
-/** Returns why new connections to the member fail, if they do. `request` must send one request on a new connection. */
-export type TlsProbe = (
-  check: TlsCheck,
-  certificate: string | undefined,
-  request: () => Promise<unknown>,
-) => Promise<string | undefined>;
+export type TlsProbe = {
+  /** Returns why new connections to the member fail, if they do. `request` must send one request on a new connection. */
+  run(check: TlsCheck, certificate: string | undefined, request: () => Promise<unknown>): Promise<string | undefined>;
+  /** Whether `run` would connect to this container. */
+  isDue(container: string, now: number): boolean;
+};
 
 type Result = {
   readonly at: number;
@@ -57,7 +57,13 @@ export const createTlsProbe = (): TlsProbe => {
     return result !== undefined && now - result.at < UNCONFIRMED_MS ? result.failure : undefined;
   };
 
-  return async (check, certificate, request) => {
+  const isDue: TlsProbe['isDue'] = (container, now) => {
+    const last = results.get(container);
+    const isFastInterval = last?.failure !== undefined || (last?.at ?? 0) < (delivered?.until ?? 0);
+    return last !== undefined && now - last.at >= (isFastInterval ? FAST_INTERVAL_MS : STEADY_INTERVAL_MS);
+  };
+
+  const run: TlsProbe['run'] = async (check, certificate, request) => {
     const { container, now, error } = check;
     if (delivered === undefined || delivered.certificate !== certificate) {
       delivered = { certificate, until: delivered === undefined ? now : now + SECRET_PROPAGATION_MS };
@@ -67,8 +73,7 @@ export const createTlsProbe = (): TlsProbe => {
     // The first request to a container used a new connection, as did any request that failed with a TLS error.
     if (last === undefined || !isConclusive(error) || handshakeFailure(error) !== undefined)
       return record(check, error);
-    const isFastInterval = last.failure !== undefined || last.at < delivered.until;
-    if (now - last.at < (isFastInterval ? FAST_INTERVAL_MS : STEADY_INTERVAL_MS)) return last.failure;
+    if (!isDue(container, now)) return last.failure;
     const outcome = await request().then(
       () => undefined,
       (cause: unknown) => cause,
@@ -81,4 +86,6 @@ export const createTlsProbe = (): TlsProbe => {
     }
     return record(check, outcome);
   };
+
+  return { run, isDue };
 };

@@ -92,6 +92,10 @@ type Tracked = {
   readonly restarts: Restarts;
   /** Set while restarted members disagree, which justifies a scan of any size. */
   mustScan?: boolean;
+  /** Whether several members responded to the last poll. */
+  isComparable?: boolean;
+  /** Whether a difference is recorded or was found since the last poll, so that the next verdict must not wait. */
+  isDisputed?: boolean;
   verdict?: HashVerdict;
   agreedAt?: number;
 };
@@ -174,6 +178,7 @@ const conclude = (scope: Scope, verdict: HashVerdict | undefined): HashResult =>
   }
   const confirmed = equalJson(progress.suspicion?.differing, differing);
   progress.suspicion = verdict;
+  tracked.isDisputed = true;
   ctx.log.warn({ cluster: tracked.key, revision: String(revision), differing, confirmed }, 'data hashes differ');
   if (!confirmed) return 'suspected';
   tracked.verdict = verdict;
@@ -320,12 +325,13 @@ export const createHashCheck = (
     return tracked;
   };
 
+  const isRoundDue = ({ dueAt, progress: { next } }: Tracked, now: number): boolean =>
+    next === undefined ? now >= Math.min(dueAt.compaction, dueAt.scan) : elapsed() >= next.notBefore;
+
   const startIfDue = (ctx: HashCheckContext, observed: Observed, tracked: Tracked): void => {
     const { key, dueAt, progress } = tracked;
     const { next, running } = progress;
-    const isDue =
-      next === undefined ? observed.now >= Math.min(dueAt.compaction, dueAt.scan) : elapsed() >= next.notBefore;
-    if (!isDue || running !== undefined || !severalRespond(observed)) return;
+    if (!isRoundDue(tracked, observed.now) || running !== undefined || tracked.isComparable !== true) return;
     if (next?.method === 'scan' && isBusy(observed)) return;
     const scope = { ctx, s: classify(observed), tracked, progress, options, elapsed };
     if (!canCompareHashes(scope.s)) return;
@@ -351,9 +357,15 @@ export const createHashCheck = (
       );
       trackContainers(tracked, observed);
       trackWrites(tracked, observed);
+      tracked.isComparable = severalRespond(observed);
+      tracked.isDisputed = observed.members.some(({ status }) => status.dataDifference !== undefined);
       if (isChanging(observed)) tracked.progress.running?.controller.abort();
       else startIfDue(ctx, observed, tracked);
       return tracked.verdict;
+    },
+    isDue: (key, now) => {
+      const tracked = clusters.get(key);
+      return tracked?.isComparable === true && (tracked.isDisputed === true || isRoundDue(tracked, now));
     },
     scanRestarted: async (ctx, observed, signal) => {
       const tracked = clusters.get(clusterKey({ namespace: observed.namespace, name: observed.cluster }));

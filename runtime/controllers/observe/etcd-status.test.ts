@@ -23,7 +23,8 @@ const deadlines = async (clusters: number, ready = true) => {
     container: 'etcd',
     deleting: false,
     ready,
-    unavailableNode: undefined,
+    node: 'node',
+    isNodeUnavailable: false,
   };
   for (const _ of [1, 2])
     await probeMember(ctx, { namespace: 'shop', name: 'c0' }, member, new AbortController().signal);
@@ -58,7 +59,14 @@ const onUnavailableNodes = () => {
     await probeMember(
       { clientFactory, clock, state } as unknown as ControllerContext,
       { namespace: 'shop', name: pod.name },
-      { pod, container: pod.name, deleting: false, ready, unavailableNode: node },
+      {
+        pod,
+        container: pod.name,
+        deleting: false,
+        ready,
+        node: node ?? 'available',
+        isNodeUnavailable: node !== undefined,
+      },
       new AbortController().signal,
     );
     return status.mock.calls[0]?.arguments[0].deadlineMs;

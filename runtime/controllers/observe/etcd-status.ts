@@ -28,7 +28,7 @@ const MAX_UNRESPONSIVE = 20_000;
  * side: on first contact, when it connects to all clusters at once, and in a large fleet. Reporting such members as
  * unreachable would cause writes and retries that add to the load.
  */
-const healthyDeadlineMs = ({ state: { lastSeen } }: ControllerContext, cluster: ClusterName): number =>
+export const healthyDeadlineMs = ({ state: { lastSeen } }: ControllerContext, cluster: ClusterName): number =>
   lastSeen.has(clusterKey(cluster))
     ? Math.min(MAX_HEALTHY_DEADLINE_MS, Math.max(STATUS_DEADLINE_MS, lastSeen.size * DEADLINE_MS_PER_CLUSTER))
     : MAX_HEALTHY_DEADLINE_MS;
@@ -100,8 +100,9 @@ type ProbedPod = {
   readonly container: string;
   readonly deleting: boolean;
   readonly ready: boolean;
-  /** The name of its node, if Kubernetes reports that as unavailable. */
-  readonly unavailableNode: string | undefined;
+  readonly node: string;
+  /** Whether Kubernetes reports its node as unavailable. */
+  readonly isNodeUnavailable: boolean;
 };
 
 /**
@@ -112,22 +113,23 @@ type ProbedPod = {
 export const probeMember = async (
   ctx: ControllerContext,
   cluster: ClusterName,
-  { pod, container, deleting, ready, unavailableNode }: ProbedPod,
+  { pod, container, deleting, ready, node, isNodeUnavailable }: ProbedPod,
   signal: AbortSignal,
 ): Promise<Pick<ObservedPod, 'etcd' | 'metrics' | 'entries' | 'tlsFailure'>> => {
-  const { unresponsive, silentNodes } = ctx.state;
+  const { unresponsive, silentNodes, nodeContacts } = ctx.state;
   const entries = unresponsive.get(container);
-  const isShort =
-    deleting || (!ready && unavailableNode !== undefined && silentNodes.isSilent(unavailableNode, ctx.clock.elapsed()));
+  const isShort = deleting || (!ready && isNodeUnavailable && silentNodes.isSilent(node, ctx.clock.elapsed()));
   const deadlineMs = ready && entries === undefined ? healthyDeadlineMs(ctx, cluster) : STATUS_DEADLINE_MS;
   const [{ etcd, error }, metrics] = await Promise.all([
     requestStatus(ctx, cluster, pod, signal, isShort ? SHORT_DEADLINE_MS : deadlineMs),
     entries === undefined || isShort ? undefined : fetchMetrics(ctx, pod.ip, signal),
   ]);
-  if (unavailableNode !== undefined) {
-    if (etcd.known || metrics?.known === true) silentNodes.record(unavailableNode, 'responded', ctx.clock.elapsed());
+  if (etcd.known) nodeContacts.responded(node, clusterKey(cluster), ctx.clock.elapsed());
+  else if (ready && !deleting && entries === undefined) nodeContacts.failed(node);
+  if (isNodeUnavailable) {
+    if (etcd.known || metrics?.known === true) silentNodes.record(node, 'responded', ctx.clock.elapsed());
     else if (!isShort && error instanceof EtcdError && error.reason === 'Timeout')
-      silentNodes.record(unavailableNode, 'timedOut', ctx.clock.elapsed());
+      silentNodes.record(node, 'timedOut', ctx.clock.elapsed());
   }
   // Entries for containers that exited without responding are never removed, so clear the map when it grows large.
   if (unresponsive.size > MAX_UNRESPONSIVE) unresponsive.clear();

@@ -2,13 +2,13 @@
 import { addLatencies, type Latencies, type LatencySample } from '../../core/cluster/latency.ts';
 import { isBusy } from '../../core/cluster/maintenance.ts';
 import type { Observed, ObservedMember } from '../../core/cluster/observed.ts';
-import { type ControllerContext, clusterKey } from '../context.ts';
+import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { metricsURL, STATUS_DEADLINE_MS } from './etcd-status.ts';
 
 /** Just below the shortest polling interval. */
 const MIN_WINDOW_MS = 8_000;
 /** A window stays open until the cluster has written this much, so an idle cluster is hardly ever sampled. */
-const MIN_ENTRIES = 10n;
+export const MIN_SAMPLE_ENTRIES = 10n;
 /** A blocked metrics port must not delay every reconcile. */
 const RETRY_MS = 60_000;
 
@@ -32,6 +32,10 @@ const fetchSample = async (
 
 const isRunning = ({ pods }: ObservedMember): boolean =>
   pods.some(({ voterRole, deleting, container }) => voterRole && !deleting && container.state === 'running');
+
+/** Whether a full observation would sample the members, given the cluster's current Raft index. */
+export const isSampleDue = ({ state }: Pick<Context, 'state'>, cluster: ClusterName, index: bigint): boolean =>
+  index - (state.latencies.get(clusterKey(cluster))?.index ?? index) >= MIN_SAMPLE_ENTRIES;
 
 /** Returns the previous comparison if no sample is due or one cannot be taken. */
 export const observeLatencies = async (
@@ -58,7 +62,7 @@ export const observeLatencies = async (
     return remember({ latencies: { ...before.latencies, last: undefined }, index });
   // A restore starts a new log.
   if (index < before.index) return remember({ index });
-  if (now < before.notBefore || index - before.index < MIN_ENTRIES) return remember({});
+  if (now < before.notBefore || index - before.index < MIN_SAMPLE_ENTRIES) return remember({});
   const samples = await Promise.all(running.map((member) => fetchSample(ctx, member, signal).catch(() => undefined)));
   if (!samples.every((sample) => sample !== undefined)) {
     const hasFailedBefore = before.latencies.last === undefined;

@@ -158,7 +158,8 @@ export const observedPod = async (
             container: container.id,
             deleting,
             ready: isReady(pod),
-            unavailableNode: isNodeUnavailable(host) ? node : undefined,
+            node: node ?? '',
+            isNodeUnavailable: isNodeUnavailable(host),
           },
           signal,
         );

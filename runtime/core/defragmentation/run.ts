@@ -5,14 +5,14 @@
 
 import type { EtcdDefragMember } from '../../../api/generated/etcddefrag.gen.ts';
 import { formatBytes } from '../../../api/util/bytes.ts';
-import { activeAlarms } from '../cluster/alarms.ts';
+import { activeAlarms, spaceOf } from '../cluster/alarms.ts';
 import { handOver, ongoingWork } from '../cluster/maintenance.ts';
 import type { ObservedDefrag } from '../cluster/observed.ts';
 import type { Rule } from '../cluster/rule.ts';
 import type { Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
+import { closeConnections } from '../members/close-connections.ts';
 import { type Measured, measureVoters } from '../repair/space.ts';
-import { closeConnections } from '../updates/close-connections.ts';
 import { clampSize, defragmented, isInProgress, progress, skipped } from './progress.ts';
 import { exceedsThreshold, MAX_QUICK_DEFRAG_BYTES } from './threshold.ts';
 
@@ -78,7 +78,7 @@ const defragmentMember = (
   if (clampSize(space.size) < (member.dbSizeBefore ?? 0)) return record(defragmented(member, now, space.size));
   const why = `${member.name} is about to be defragmented and will not respond during that time`;
   const whyRestart = `${member.name} restarts so that its clients move to other members before it is defragmented`;
-  const blocksForLong = space.inUse > MAX_QUICK_DEFRAG_BYTES;
+  const blocksForLong = (spaceOf(target.slot)?.inUse ?? 0n) > MAX_QUICK_DEFRAG_BYTES;
   return (
     handOver(s, target.id, why) ??
     (blocksForLong ? closeConnections(s, target.slot, 'Defragmenting', whyRestart) : undefined) ?? {

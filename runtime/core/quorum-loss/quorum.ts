@@ -137,8 +137,8 @@ const isRecent = (s: ClusterState, voters: number): boolean => {
   return outageMs(s) < graceMs;
 };
 
-/** The first etcd version with `/readyz`. The Pod of an earlier one stays ready without quorum. */
-const READY_ONLY_WITH_QUORUM = '3.5.11';
+/** etcd has had `/readyz` since 3.5.11. The Pod of an earlier version stays ready without quorum. */
+export const isReadyWithoutQuorum = (version: string): boolean => compareVersions(version, '3.5.11') < 0;
 
 /**
  * A ready Pod counts even if the controller cannot reach it, because then only the controller is cut off and the member
@@ -150,7 +150,7 @@ const canVote = ({ pod, member }: Slot): boolean => {
   const hasLeader = pod.etcd.known ? pod.etcd.value.leaderId !== undefined : byMetrics;
   if (pod.etcd.known && hasLeader === true) return true;
   const version = pod.etcd.known ? pod.etcd.value.version : member.spec.version;
-  return pod.ready && !pod.deleting && (hasLeader !== false || compareVersions(version, READY_ONLY_WITH_QUORUM) >= 0);
+  return pod.ready && !pod.deleting && (hasLeader !== false || !isReadyWithoutQuorum(version));
 };
 
 /** Reasons that leave a member's data intact. Other failures may come from its volume, unless its settings are new. */

@@ -6,9 +6,9 @@ import { isReplacingData } from '../cluster/seeding-view.ts';
 import { isAvoided } from '../cluster/slow-members.ts';
 import { type ClusterState, isHealthyVoter, isLeader, type Listed, type Slot } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
+import { closeConnections } from '../members/close-connections.ts';
 import { awaitsRestart } from '../rollout/restarts.ts';
 import { isUnderWay } from '../rollout/state/rollout.ts';
-import { closeConnections } from './close-connections.ts';
 import { isAboutToStop } from './stopping.ts';
 
 /** Returns a member to the client Service once it is neither slow nor about to be defragmented or stopped. */

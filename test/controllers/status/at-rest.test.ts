@@ -1,58 +1,125 @@
-/** The harness also checks every unplanned reconcile of every other test; see ../unplanned.ts. */
+/** The harness also checks every reconcile at rest of every other test; see ../unplanned.ts. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { isOnTheWay, project } from '../../../runtime/core/at-rest.ts';
-import type { Observed } from '../../../runtime/core/cluster/observed.ts';
+import { describe, test } from 'node:test';
+import { hasOnlyWritten } from '../../../runtime/core/at-rest.ts';
 import type { EtcdMemberStatus } from '../../../runtime/ports/etcd.ts';
+import { resources } from '../../../runtime/ports/kube.ts';
 import { serverIdentity } from '../../e2e/own-secrets.ts';
-import { createHarness, type Harness } from '../harness.ts';
+import { createHarness, type Harness, NAMESPACE } from '../harness.ts';
+import { addLearnerManually } from '../scenarios.ts';
 import { bootstrappedWithTls, ca, clusterIdentity, putTlsSecret } from '../security/tls-secrets.ts';
 
 /** The harness's interval for a settled cluster. */
 const POLL_MS = 60_000;
 
-const pollWasPlanned = async (harness: Harness): Promise<boolean> => {
-  await harness.advance(POLL_MS);
-  return harness.last?.unplanned === undefined;
-};
+const untilAtRest = (harness: Harness) =>
+  harness.until(({ last }) => last?.isAtRest === true, 'the cluster is at rest');
 
-const resting = async (): Promise<Harness> => {
-  const harness = createHarness();
-  harness.apply({ replicas: 3 });
+const resting = async (spec = {}, hasNeighbours = true): Promise<Harness> => {
+  const harness = createHarness({ hasNeighbours });
+  harness.apply(spec);
   await harness.settled();
-  await harness.until(({ last }) => last?.unplanned !== undefined, 'a poll is not planned');
+  await untilAtRest(harness);
   return harness;
 };
 
-test('most polls of a quiet cluster are not planned, although each asks every member and the data changes', async () => {
-  const harness = createHarness();
-  await bootstrappedWithTls(harness);
-  await harness.advance(5 * POLL_MS);
-  let statuses = 0;
+/** The calls of each of the next polls, with too few writes in between for a sample of the latencies. */
+const callsOfPolls = async (harness: Harness, count: number): Promise<string[]> => {
+  let calls: string[] = [];
   harness.intercept((call, proceed) => {
-    statuses += Number(call.what === 'status');
+    calls.push(call.what);
     return proceed();
   });
-  const planned: boolean[] = [];
-  while (planned.length < 30) {
-    await harness.put('key', `${planned.length}`);
-    planned.push(await pollWasPlanned(harness));
+  const polls: string[] = [];
+  while (polls.length < count) {
+    if (polls.length % 7 === 0) await harness.put('key', `${polls.length}`);
+    calls = [];
+    await harness.advance(POLL_MS);
+    polls.push(calls.join());
   }
-  assert.ok(planned.filter(Boolean).length <= 10, planned.join());
-  assert.ok(planned.filter(Boolean).length >= 2, 'a rest lasts ten minutes at most');
-  assert.ok(statuses >= 3 * planned.length);
   assert.deepEqual(harness.violations, []);
+  harness.close();
+  return polls;
+};
+
+for (const [what, spec, hasNeighbours, expected] of [
+  ['only the leader', {}, true, 'status'],
+  ['one member on each node that no other cluster reaches', {}, false, 'status,status,status'],
+  ['every member whose readiness ignores the quorum', { version: '3.5.10' }, true, 'status,status,status'],
+] as const) {
+  test(`most polls of a quiet cluster ask ${what}, and one in five minutes asks for everything`, async () => {
+    const polls = await callsOfPolls(await resting(spec, hasNeighbours), 30);
+    const full = polls.map((calls) => calls.includes('memberList'));
+    assert.deepEqual(new Set(polls.filter((_, at) => !full[at])), new Set([expected]));
+    assert.ok(full.filter(Boolean).length <= 10, polls.join(' '));
+    assert.doesNotMatch(full.map(Number).join(''), /0{6}/);
+  });
+}
+
+describe('a cluster at rest reports within one poll', () => {
+  const follower = (harness: Harness) => (harness.leader() + 1) % 3;
+  const urlOf = (harness: Harness, ordinal: number) => harness.kubelet.clientURL(harness.podOf(ordinal).metadata.name);
+  const idOf = (harness: Harness, ordinal: number) => harness.member(ordinal).status?.memberID ?? '';
+  const failures: Record<string, (harness: Harness) => unknown> = {
+    'a leader that hangs': (harness) => harness.etcd.hang(urlOf(harness, harness.leader())),
+    'a follower that hangs': (harness) => harness.etcd.hang(urlOf(harness, follower(harness))),
+    'a follower that is cut off': (harness) => harness.etcd.partition([urlOf(harness, follower(harness))]),
+    'a lost quorum': (harness) => harness.etcd.partition([urlOf(harness, 0)], [urlOf(harness, 1)]),
+    'a new leader': (harness) =>
+      harness.etcd.clients.dial({ url: urlOf(harness, harness.leader()) }).moveLeader(idOf(harness, follower(harness))),
+    "a follower's alarm": (harness) => harness.etcd.raiseAlarm(idOf(harness, follower(harness)), 'CORRUPT'),
+    'a database that is nearly full': ({ etcd, kubelet, pods }) => {
+      for (const { metadata } of pods) etcd.fill(kubelet.diskOf(metadata.name), 2n << 30n);
+    },
+    'a member that was added by hand': (harness) => addLearnerManually(harness, 'http://by-hand:2380'),
+    'authentication that was enabled by hand': (harness) => harness.etcd.enableAuth(urlOf(harness, 0), { root: 'x' }),
+    'a second disruption budget': ({ store, budget }) =>
+      store.create(
+        resources.poddisruptionbudgets,
+        { metadata: { name: 'other', namespace: NAMESPACE }, spec: budget?.spec } as never,
+        'user',
+      ),
+  };
+  for (const [name, cause] of Object.entries(failures)) {
+    test(name, async () => {
+      // The failure falls at different times of a rest.
+      for (const polls of [0, 1, 2]) {
+        const harness = await resting();
+        await harness.advance(polls * POLL_MS);
+        const [before, events] = [JSON.stringify(harness.quorum?.status), harness.events.length];
+        await cause(harness);
+        await harness.advance(POLL_MS);
+        assert.ok(JSON.stringify(harness.quorum?.status) !== before || harness.events.length > events);
+        harness.close();
+      }
+    });
+  }
+});
+
+test('a quorum loss reports the revision that a poll at rest has seen', async () => {
+  const harness = await resting();
+  await harness.put('key', 'value');
+  await harness.advance(POLL_MS);
+  assert.equal(harness.last?.isAtRest, true);
+  const { revision } = await harness.etcd.clients
+    .dial({ url: harness.kubelet.clientURL(harness.podOf(0).metadata.name) })
+    .status();
+  for (const { metadata } of harness.pods) harness.kubelet.loseNode(harness.kubelet.nodeOf(metadata.name));
+  await harness.until(({ quorum }) => quorum?.status?.loss !== undefined, 'the loss is reported');
+  assert.equal(harness.quorum?.status?.loss?.lastRevision, String(revision));
   harness.close();
 });
 
-test('a quorum loss reports the revision that an unplanned poll has seen', async () => {
-  const harness = await resting();
-  await harness.put('key', 'value');
-  assert.equal(await pollWasPlanned(harness), false);
-  const etcd = harness.last?.unplanned?.members[0]?.pods[0]?.etcd;
-  for (const { metadata } of harness.pods) harness.kubelet.loseNode(harness.kubelet.nodeOf(metadata.name));
-  await harness.until(({ quorum }) => quorum?.status?.loss !== undefined, 'the loss is reported');
-  assert.equal(harness.quorum?.status?.loss?.lastRevision, etcd?.known ? String(etcd.value.revision) : 'unknown');
+test('the checks that repeat every five minutes are not put off by a rest', async () => {
+  const harness = createHarness({ hasNeighbours: true });
+  await bootstrappedWithTls(harness);
+  const askedAt: number[] = [];
+  harness.intercept((call, proceed) => {
+    if (call.what === 'authStatus') askedAt.push(harness.clock.now());
+    return proceed();
+  });
+  await harness.advance(60 * POLL_MS);
+  assert.deepEqual(new Set(askedAt.slice(1).map((at, n) => at - (askedAt[n] ?? 0))), new Set([5 * POLL_MS]));
   harness.close();
 });
 
@@ -66,7 +133,7 @@ test('a certificate is reported as expired by the first poll after it has', asyn
     putTlsSecret(harness, 'server', serverIdentity(ca, clusterIdentity, validity));
     const isExpired = ({ quorum }: Harness): boolean =>
       quorum?.status?.conditions?.some(({ reason }) => reason === 'CertificateExpired') === true;
-    await harness.until(({ last }) => last?.unplanned !== undefined, 'a poll is not planned');
+    await untilAtRest(harness);
     await harness.until(isExpired, 'the expiry is reported', 60 * POLL_MS);
     const reportedAt = Date.parse(harness.quorum?.status?.certificatesExpireAt ?? '');
     assert.ok(harness.clock.now() - reportedAt <= POLL_MS);
@@ -75,39 +142,29 @@ test('a certificate is reported as expired by the first poll after it has', asyn
   }
 });
 
-test('an observation is on the way only if nothing but the time and the counters of all members have grown', async () => {
-  const harness = await resting();
-  const from = harness.last?.unplanned ?? assert.fail();
-  harness.close();
-  const withStatus = (change: (status: EtcdMemberStatus, ordinal: number) => Partial<EtcdMemberStatus>): Observed => ({
-    ...from,
-    members: from.members.map((member) => ({
-      ...member,
-      pods: member.pods.map(({ etcd, ...pod }) => ({
-        ...pod,
-        etcd: etcd.known ? { ...etcd, value: { ...etcd.value, ...change(etcd.value, member.ordinal) } } : etcd,
-      })),
-    })),
+test('a member has only written if its counters have grown together, and not by much', () => {
+  const before = { revision: 5n, raftIndex: 9n, raftAppliedIndex: 9n, raftTerm: 2n, dbSize: 99n, dbSizeInUse: 50n };
+  const written = (entries: bigint) => ({
+    revision: 5n + entries,
+    raftIndex: 9n + entries,
+    raftAppliedIndex: 9n + entries,
   });
-  const written = (entries: bigint) => (status: EtcdMemberStatus) => ({
-    revision: status.revision + entries,
-    raftIndex: status.raftIndex + entries,
-    raftAppliedIndex: status.raftAppliedIndex + entries,
-  });
-  const cases: readonly (readonly [string, Observed, boolean])[] = [
-    ['later', { ...from, now: from.now + 600_000 }, true],
-    ['too late', { ...from, now: from.now + 600_001 }, false],
-    ['the clock was set back', { ...from, now: from.now - 1 }, false],
-    ['written', withStatus(written(1_000n)), true],
-    ['written too much', withStatus(written(1_001n)), false],
-    ['one member lags', withStatus((status, ordinal) => written(ordinal === 2 ? 0n : 5n)(status)), false],
-    ['entries are not applied', withStatus(({ raftIndex }) => ({ raftIndex: raftIndex + 1n })), false],
-    ['shrunk', withStatus(({ dbSize }) => ({ dbSize: dbSize - 1n })), false],
-    ['a counter that is not projected', withStatus(({ raftTerm }) => ({ raftTerm: raftTerm + 1n })), false],
-    ['a new field', { ...from, hasUsers: true }, false],
-    ['a field is gone', { ...from, budget: undefined }, false],
-    ['a member is gone', { ...from, members: from.members.slice(0, 2) }, false],
+  const cases: readonly (readonly [string, Partial<EtcdMemberStatus>, boolean])[] = [
+    ['nothing', {}, true],
+    ['written', { ...written(1_000n), dbSize: 4_096n, dbSizeInUse: 4_096n }, true],
+    ['written too much', written(1_001n), false],
+    ['rolled back', written(-1n), false],
+    ['an entry without a revision', { raftIndex: 10n, raftAppliedIndex: 10n }, false],
+    ['an entry is not applied', { ...written(1n), raftIndex: 11n }, false],
+    ['shrunk', { dbSize: 98n }, false],
+    ['grown too much', { dbSizeInUse: 2n << 20n }, false],
+    ['a counter that is not projected', { raftTerm: 3n }, false],
+    ['a new field', { writesBlocked: true }, false],
   ];
-  for (const [name, observed, expected] of cases)
-    assert.equal(isOnTheWay(observed, from, project(from)), expected, name);
+  for (const [name, change, expected] of cases)
+    assert.equal(
+      hasOnlyWritten(before as EtcdMemberStatus, { ...before, ...change } as EtcdMemberStatus),
+      expected,
+      name,
+    );
 });

@@ -111,13 +111,16 @@ describe("the number of writes, which consume Crossplane's circuit-breaker budge
     const harness = createHarness();
     harness.apply({});
     await harness.settled();
-    const [writes, calls, reconciles] = [harness.writes.length, harness.calls, harness.reconcileLog.length];
+    const [writes, reconciles] = [harness.writes.length, harness.reconcileLog.length];
+    const calls = new Set<string>();
+    harness.intercept((call, proceed) => {
+      calls.add(call.what);
+      return proceed();
+    });
     await harness.advance(3_600_000);
     assert.ok(harness.reconcileLog.length - reconciles >= 59, 'the cluster is reconciled every minute');
     assert.equal(harness.writes.length, writes);
-    // Each reconcile gets the status of all three members and the member list from one, and sends no request to the API
-    // server.
-    assert.equal(harness.calls - calls, 4 * (harness.reconcileLog.length - reconciles));
+    assert.deepEqual(calls, new Set(['status', 'memberList']));
     harness.close();
   });
 
