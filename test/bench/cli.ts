@@ -1,11 +1,12 @@
 /**
- * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold keys users outages]`
+ * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold keys users outages api-server]`
  * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
  * a missed budget is reported but does not fail the command. `pauses`, `large`, `fleet` and `stores` run
  * only if named. `ETCD_OPERATOR_BENCH_AGAINST=COMMIT` compares with that commit; see turns.ts.
  */
 
 import { loadavg } from 'node:os';
+import { benchApiServer } from './api-server.ts';
 import { benchArchiver, benchFold, benchKeys, benchStores } from './archive.ts';
 import { benchBreaker } from './breaker.ts';
 import { benchBootstrap, benchScale } from './cluster.ts';
@@ -29,6 +30,7 @@ const comparison = readComparison();
 const benches: Readonly<Record<string, Bench>> = {
   function: benchFunction,
   policy: benchPolicy,
+  'api-server': () => benchApiServer(comparison),
   bootstrap: onCluster(benchBootstrap, comparison),
   scale: onCluster(benchScale, comparison),
   upgrade: onCluster(benchUpgrade, comparison),
