@@ -234,6 +234,20 @@ describe('every step', () => {
     });
   }
 
+  test('Status polls less and less often while the operator does not observe a change', () => {
+    const lastTransitionTime = '2030-01-01T00:00:00Z';
+    const conditions = Object.entries(SETTLED).map(([type, status]) => ({ type, status, lastTransitionTime }));
+    const observed = { ...settled.observed, quorum: quorumWith({}, { status: { conditions } }) };
+    const unobserved = { observed, spec: { version: '3.6.17' } };
+    const written = compose(request('Status', unobserved)).conditions?.map((one) => ({ ...one, lastTransitionTime }));
+    const after = (seconds: number): number | undefined =>
+      compose({
+        ...request('Status', { ...unobserved, status: { conditions: written } }),
+        calledAt: Date.parse(lastTransitionTime) + seconds * 1_000,
+      }).ttlSeconds;
+    assert.deepEqual([after(9), after(10), after(90)], [5, 60, 1_800]);
+  });
+
   test("later steps render from a policy step's effective spec, but keep the EtcdCluster's name and UID", () => {
     const context = { [EFFECTIVE_SPEC_KEY]: { spec: { version: '3.6.17', replicas: 1 } } };
     const response = compose(request('Members', { spec: { replicas: 5 }, context }));

@@ -26,8 +26,9 @@ import {
   hasObservedGeneration,
   isNonEmptyString,
   isOwnStatus,
+  isSettled,
   observedQuorum,
-  ttlSeconds,
+  secondsToNextCall,
   UNSETTLED_SECONDS,
 } from '../composing/cluster-state.ts';
 import { findCondition, isConditionTrue, storedReady } from '../composing/conditions.ts';
@@ -111,7 +112,9 @@ const respondWithStatus = (
   const ready = isServingSpec && stall === undefined ? 'True' : 'False';
   // The controller never observes a change that the API server refuses, so the refusal is its outcome.
   const hasOutcome = isStatusCurrent(request, cluster) || unapplied !== undefined;
-  const isCurrent = hasOutcome && areConditionsCurrent(request, reported, ready);
+  const isWritten = areConditionsCurrent(request, reported, ready);
+  const isCurrent = hasOutcome && isWritten;
+  const pollSeconds = secondsToNextCall(request, hasOutcome && isSettled(request, cluster), [quorum]);
   const status = {
     ...projectedStatus(request, cluster),
     ...details,
@@ -136,7 +139,7 @@ const respondWithStatus = (
     conditions: reported,
     // Writing the conditions triggers the next call, which writes `observedGeneration`. An open circuit breaker may
     // drop that event, hence the short TTL.
-    ttlSeconds: Math.min(isCurrent ? ttlSeconds(request, cluster) : UNSETTLED_SECONDS, ...secondsToDue),
+    ttlSeconds: Math.min(isWritten ? pollSeconds : UNSETTLED_SECONDS, ...secondsToDue),
   });
 };
 
