@@ -1,5 +1,5 @@
 /**
- * `npm run bench [-- bootstrap function policy breaker settled scale upgrade renewal snapshot archive fold keys users outages api-server]`
+ * `npm run bench [-- bootstrap function policy breaker idle settled scale upgrade renewal snapshot archive fold keys users outages api-server]`
  * measures the operator's latency and resource usage against budgets. Results depend on the machine and its load, so
  * a missed budget is reported but does not fail the command. `pauses`, `large`, `fleet` and `stores` run
  * only if named. `ETCD_OPERATOR_BENCH_AGAINST=COMMIT` compares with that commit; see turns.ts.
@@ -19,7 +19,7 @@ import { benchPauses } from './pauses/pauses.ts';
 import { benchPolicy } from './policy.ts';
 import { printMeasurement } from './print.ts';
 import { benchRenewal } from './renewal.ts';
-import { benchSettled } from './settled.ts';
+import { benchFewIdle, benchSettled } from './settled.ts';
 import { benchSnapshot } from './snapshot.ts';
 import { readComparison } from './turns.ts';
 import { benchUpgrade } from './upgrade.ts';
@@ -41,6 +41,7 @@ const benches: Readonly<Record<string, Bench>> = {
   keys: benchKeys,
   stores: benchStores,
   breaker: onCluster(benchBreaker, comparison),
+  idle: onCluster(benchFewIdle, comparison),
   settled: onCluster(benchSettled, comparison),
   users: onCluster(benchUsers, comparison),
   outages: onCluster(benchOutages, comparison),

@@ -1,4 +1,4 @@
-/** Measures the cost of many idle clusters. Each has a single member so that they fit on a small machine. */
+/** Measures the cost of idle clusters with real members. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { IDLE_SECONDS, SETTLED_SECONDS } from '../../functions/composing/cluster-state.ts';
 import type { KubeObject, Stored } from '../../runtime/ports/kube.ts';
@@ -71,6 +71,29 @@ const createClusters = async (ns: TestNamespace): Promise<void> => {
   }
 };
 
+const FEW = { clusters: 7, calmSeconds: 60, windowSeconds: 300 };
+
+/** Both replicas of the controller beside a few clusters of three, for one period of the checks that repeat. */
+export const benchFewIdle = (): Promise<Measurement[]> =>
+  inPlace(async (ns) => {
+    const names = Array.from({ length: FEW.clusters }, (_, n) => `bench-${n}`);
+    await ns.apply(...names.map((name) => etcdCluster(name)));
+    for (const name of names) await ready(ns, name, { deadlineMs: 300_000 });
+    await pause(FEW.calmSeconds * 1_000);
+    const before = await readCpuSeconds(ns);
+    await pause(FEW.windowSeconds * 1_000);
+    const [standby = Number.NaN, leader = Number.NaN] = [...(await readCpuSeconds(ns))]
+      .filter(([pod]) => pod.startsWith(`${runtimeName}-`))
+      .map(([pod, seconds]) => ((seconds - (before.get(pod) ?? Number.NaN)) / FEW.windowSeconds) * 100)
+      .toSorted((a, b) => a - b);
+    return Object.entries({ leader, standby }).map(([replica, value]) => ({
+      what: `${FEW.clusters} idle clusters: the controller's ${replica}, share of one CPU`,
+      value,
+      unit: '%',
+    }));
+  });
+
+/** Each cluster has a single member, so that they fit on a small machine. */
 export const benchSettled = (): Promise<Measurement[]> =>
   inPlace(async (ns) => {
     await createClusters(ns);
