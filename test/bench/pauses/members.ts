@@ -1,7 +1,11 @@
 /** Direct access to the serving members, for preparing a measurement. */
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
+import { get } from 'node:https';
+import { text } from 'node:stream/consumers';
+import { PORTS } from '../../../api/names.ts';
 import { eventually, notYet } from '../../e2e/eventually.ts';
 import { processOf } from '../../e2e/volume.ts';
 import { type Clients, dial } from './clients.ts';
@@ -24,6 +28,26 @@ export const withMembers = async <T>(
   } finally {
     for (const { client } of members) client.close();
   }
+};
+
+const countTransactions = async (host: string, { ca, serverName }: Clients['tls']): Promise<number> => {
+  const request = get({ host, port: PORTS.client, path: '/metrics', ca: Buffer.from(ca), servername: serverName });
+  const [response] = await once(request, 'response');
+  return Number(/^grpc_server_started_total\{grpc_method="Txn".* (\S+)$/m.exec(await text(response))?.[1]);
+};
+
+/** Makes the member that gets the kube-apiserver's writes the leader, which it would otherwise be only by chance. */
+export const leadFromApiServer = async (clients: Clients, replicas: number): Promise<void> => {
+  const all = clients.endpoints.members();
+  const count = (): Promise<number[]> => Promise.all(all.map(({ ip }) => countTransactions(ip, clients.tls)));
+  const before = await count();
+  for (let n = 0; n < 100; n += 1) await clients.writeThroughApiServer();
+  const growth = (await count()).map((after, at) => after - (before[at] ?? 0));
+  const { name } = all[growth.indexOf(Math.max(...growth))] ?? notYet('no member counts the writes');
+  await withMembers(clients, replicas, async (members) => {
+    const { memberId } = await (members.find(({ pod }) => pod === name) ?? notYet(`${name} is gone`)).client.status();
+    await members.at(-1)?.client.moveLeader(memberId);
+  });
 };
 
 export const fill = async (members: Members, megabytes: number): Promise<void> => {

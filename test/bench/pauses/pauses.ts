@@ -13,7 +13,7 @@ import { inPlace, median } from '../cluster.ts';
 import type { Measurement } from '../function.ts';
 import { startApiServer } from './api-server.ts';
 import { type Felt, measureDuring } from './clients.ts';
-import { evictPageCache, fill, withMembers } from './members.ts';
+import { evictPageCache, fill, leadFromApiServer, withMembers } from './members.ts';
 import { NAME, operatorSubject, type Subject, statefulSetSubject } from './subjects.ts';
 
 const RUNS = Number(process.env.ETCD_OPERATOR_BENCH_RUNS ?? 3);
@@ -58,6 +58,7 @@ const runOnce = async (ns: TestNamespace, subject: Subject, volumes: Volumes, mb
   const samples: Sample[] = [];
   for (const [operation, run] of selectedFrom('OPERATIONS', subject.operations)) {
     await subject.settle();
+    if (operation === 'slow disk') await leadFromApiServer(clients, REPLICAS);
     const began = performance.now();
     const felt = await withMembers(access, REPLICAS, async (members) => {
       if (volumes.isCold) await Promise.all(members.map(evictPageCache));
