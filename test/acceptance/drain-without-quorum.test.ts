@@ -1,12 +1,14 @@
 /** Drains nodes while members are not ready, with and without quorum. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import { LABELS, ROLE_VOTER, voterSelector } from '../../api/names.ts';
+import { runtimeName, systemNamespace } from '../../scripts/release/names.ts';
 import type { Faults, NodeName } from '../cluster/cluster.ts';
 import { etcdCluster, inMemory, OLDER_VERSION, podOf, podsOf, ready, uidsOf } from '../e2e/etcd-cluster.ts';
 import { eventually } from '../e2e/eventually.ts';
 import { assertSingleCluster } from '../e2e/identity.ts';
-import { allKinds, inNamespace, type TestNamespace } from '../e2e/namespace.ts';
+import { allKinds, inNamespace, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
 import { withoutRuntime } from '../e2e/runtime.ts';
 import { killEtcd } from '../e2e/volume.ts';
 
@@ -147,5 +149,37 @@ test(
     );
     await drain(ns, 'n3', 90);
     assert.ok(!uidsOf(await podsOf(ns, 'demo')).includes(uid));
+  }),
+);
+
+test(
+  'clusters at rest raise their budgets for a failed node before Kubernetes notices it',
+  inNamespace('drain-at-rest', async (ns, t) => {
+    const names = ['a', 'b', 'c', 'd'];
+    for (const name of names) await create(ns, name);
+    for (const name of names) await ready(ns, name);
+    // A few polls, after which the clusters leave most followers to each other.
+    await pause(45_000);
+    const system = useNamespace(ns, systemNamespace);
+    const holder = (await system.get(allKinds.leases, runtimeName))?.spec?.holderIdentity ?? '';
+    const operatorNode = (await system.get(allKinds.pods, holder))?.spec?.nodeName;
+    const node = NODES.findLast((other) => other !== operatorNode) ?? assert.fail();
+    await using _ = await partition(ns);
+    const began = performance.now();
+    await ns.cluster.faults?.cutLink(node);
+    await eventually(
+      'every budget is raised',
+      async () => {
+        const budgets = await ns.list(allKinds.poddisruptionbudgets);
+        assert.deepEqual(
+          budgets.map(({ spec }) => spec?.minAvailable),
+          [3, 3, 3, 3],
+        );
+      },
+      WAIT,
+    );
+    t.diagnostic(`raised after ${Math.round((performance.now() - began) / 1_000)} s`);
+    const readiness = 'jsonpath={.status.conditions[?(@.type=="Ready")].status}';
+    assert.equal(await ns.kubectl(['get', 'node', node, '-o', readiness]), 'True');
   }),
 );
