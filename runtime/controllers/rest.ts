@@ -8,7 +8,7 @@ import { type Decision, plan } from '../core/plan.ts';
 import { isReadyWithoutQuorum } from '../core/quorum-loss/quorum.ts';
 import { isAuthCheckDue } from './certificates/observed-auth.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from './context.ts';
-import { healthyDeadlineMs, requestStatus } from './observe/etcd-status.ts';
+import { healthyDeadlineMs, isLeader, requestStatus } from './observe/etcd-status.ts';
 import { isSampleDue, MIN_SAMPLE_ENTRIES } from './observe/latencies.ts';
 import { observe } from './observe-cluster.ts';
 
@@ -64,10 +64,10 @@ export const createRest = (ctx: ControllerContext, cluster: ClusterName): Rest =
   };
 
   /** The kubelet reports a follower that has failed, unless its node has failed too or its probe ignores the quorum. */
-  const mustAsk = ({ node, status }: RestingMember, intervalMs: number): boolean =>
-    status.memberId === status.leaderId ||
-    isReadyWithoutQuorum(status.version) ||
-    !ctx.state.nodeContacts.isCoveredByOther(node ?? '', key, ctx.clock.elapsed() - intervalMs);
+  const mustAsk = (member: RestingMember, intervalMs: number): boolean =>
+    isLeader(member) ||
+    isReadyWithoutQuorum(member.status.version) ||
+    !ctx.state.nodeContacts.isCoveredByOther(member.node ?? '', key, ctx.clock.elapsed() - intervalMs);
 
   const ask = async (member: RestingMember, signal: AbortSignal): Promise<ObservedPod | undefined> => {
     const { name, ip, config, node } = member;

@@ -62,7 +62,7 @@ export const observeLatencies = async (
     return remember({ latencies: { ...before.latencies, last: undefined }, index });
   // A restore starts a new log.
   if (index < before.index) return remember({ index });
-  if (now < before.notBefore || index - before.index < MIN_SAMPLE_ENTRIES) return remember({});
+  if (now < before.notBefore || !isSampleDue(ctx, { namespace, name }, index)) return remember({});
   const samples = await Promise.all(running.map((member) => fetchSample(ctx, member, signal).catch(() => undefined)));
   if (!samples.every((sample) => sample !== undefined)) {
     const hasFailedBefore = before.latencies.last === undefined;
