@@ -139,6 +139,21 @@ export const archiveSourceScenarios: readonly Scenario[] = [
     await harness.settled();
   }),
   {
+    name: 'waits in the seed Pod for an archive that has to be closed',
+    setup: applyFromSnapshot(1),
+    run: async (harness) => {
+      harness.edit({
+        bootstrap: { restore: { source: { pvc: { claimName: 'backups', subPath: KEY }, archive: { closed: true } } } },
+      });
+      await harness.until((now) => fetchedTarget(activeSeedPod(now))?.closed === true, 'the target is fetched');
+      const [first, second] = activeSeedPod(harness)?.spec?.initContainers ?? [];
+      assert.deepEqual([first?.name, second?.name, first?.env], ['await', 'fetch', second?.env]);
+      harness.kubelet.holdSeedPods(undefined);
+      await harness.settled();
+    },
+    skipCrashes: true,
+  },
+  {
     name: 'bootstraps from an archive that etcd has opened, and starts over if the target changes',
     setup: async (harness) => {
       await applyFromSnapshot(1)(harness);
