@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fc } from '../test/property.ts';
+import { fc } from '../test/tools/property.ts';
 import { ETCD_DEFAULT_QUOTA, quotaForVolume } from './default-quota.ts';
 
 const MIB = 1 << 20;

@@ -5,7 +5,7 @@
  * - a fixed flag, which may only repeat the value that every member has;
  * - a refused flag.
  *
- * test/contract/etcd-flags.test.ts fails if real etcd has a flag that is none of these. Run `npm run generate` after a
+ * test/contract/pods/etcd-flags.test.ts fails if real etcd has a flag that is none of these. Run `npm run generate` after a
  * change.
  */
 

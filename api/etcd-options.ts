@@ -3,8 +3,8 @@
  * - `npm run generate` writes the `spec.options` schemas of EtcdCluster and EtcdMember, the types and the API
  *   reference;
  * - the controller validates the values and writes them to etcd's configuration file;
- * - `npm run check` requires a value in test/contract/etcd-config.test.ts, and a test of the option's effect on real
- *   etcd in test/contract/etcd-options.test.ts. Run both files, because each minor version may parse an option
+ * - `npm run check` requires a value in test/contract/pods/etcd-config.test.ts, and a test of the option's effect on real
+ *   etcd in test/contract/pods/etcd-options.test.ts. Run both files, because each minor version may parse an option
  *   differently.
  */
 

@@ -1,4 +1,4 @@
-/** What install.sh decides, with scripts in place of kubectl and Helm. test/acceptance/release.test.ts runs it for real. */
+/** What install.sh decides, with scripts in place of kubectl and Helm. test/acceptance/deploy/release.test.ts runs it for real. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';

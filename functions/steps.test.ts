@@ -7,7 +7,7 @@ import type { EtcdClusterSpec } from '../api/generated/etcdcluster.gen.ts';
 import type { EtcdMember } from '../api/generated/etcdmember.gen.ts';
 import { ANNOTATIONS, API_VERSION, memberName } from '../api/names.ts';
 import { omitUndefined } from '../api/util/omit-undefined.ts';
-import { fc } from '../test/property.ts';
+import { fc } from '../test/tools/property.ts';
 import { asRecord, EFFECTIVE_SPEC_KEY } from './composing/cluster.ts';
 import type { Resource, RunFunctionRequest, RunFunctionResponse } from './composing/protocol.ts';
 import { INPUT_API_VERSION } from './composing/step-input.ts';

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { resources } from '../runtime/ports/kube.ts';
 import { bundlePlugin } from '../scripts/release/plugin.ts';
-import { type FakeKube, startFakeKube } from '../test/fakes/fake-kube.ts';
+import { type FakeKube, startFakeKube } from '../test/tools/fakes/fake-kube.ts';
 
 let directory: string;
 let program: string;

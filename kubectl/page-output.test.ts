@@ -9,7 +9,7 @@ import { glob, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { resources } from '../runtime/ports/kube.ts';
-import { createHarness, type Harness, NAMESPACE } from '../test/controllers/harness.ts';
+import { createHarness, type Harness, NAMESPACE } from '../test/simulated/support/harness.ts';
 import type { Command, CommandArgs, Connection } from './cli/command.ts';
 import { OUTPUT_VERSION } from './cluster/status.ts';
 import { drillText } from './commands/drill/report.ts';

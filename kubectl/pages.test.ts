@@ -8,7 +8,7 @@ import { parseEtcdctlCall } from './util/etcdctl.ts';
 
 const root = join(import.meta.dirname, '..');
 const pages = ['README.md'];
-for await (const page of glob(['docs/**/*.md', 'test/acceptance/plugin/transcripts/*.txt'], { cwd: root }))
+for await (const page of glob(['docs/**/*.md', 'test/acceptance/kubectl/transcripts/*.txt'], { cwd: root }))
   pages.push(page);
 
 /** Extracts the arguments after `kubectl etcd` from code blocks and inline code, without redirections and comments. */

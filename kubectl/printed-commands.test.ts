@@ -5,7 +5,7 @@ import { describe, it } from 'node:test';
 import type { KeyResult, KeySelection } from '../api/backup/keys.ts';
 import { hasControls } from '../api/util/plain-text.ts';
 import { createSelector } from '../runtime/core/key-restore/selection.ts';
-import { fc } from '../test/property.ts';
+import { fc } from '../test/tools/property.ts';
 import { kubectlFor } from './access/run-kubectl.ts';
 import { taskProgressText } from './advice/progress-text.ts';
 import type { CommandArgs } from './cli/command.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { glob, readFile, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
-import { concurrentFaults, serialFaults } from '../test/acceptance/plugin/faults/table.ts';
+import { concurrentFaults, serialFaults } from '../test/acceptance/kubectl/faults/table.ts';
 import { helmVersions, kubernetesVersions, memberEtcdVersions, oldestKubernetes, versions } from './lib/versions.ts';
 import { anchorOf } from './site.ts';
 

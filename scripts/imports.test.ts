@@ -60,10 +60,10 @@ describe('import rules', () => {
     assert.deepEqual(wrongImports('functions/server/runner.test.ts', source), []);
   });
   it('reject imports of test/ from scripts/, except in tests', () => {
-    const source = `import { connect } from '../../test/cluster/cluster.ts';`;
+    const source = `import { connect } from '../../test/tools/cluster/cluster.ts';`;
     for (const path of ['scripts/release/build.ts', 'scripts/lib/builds.ts']) {
       assert.deepEqual(wrongImports(path, source), [
-        `${path} imports test/cluster/cluster.ts, but scripts/ must not import test/: move the shared code to scripts/lib/`,
+        `${path} imports test/tools/cluster/cluster.ts, but scripts/ must not import test/: move the shared code to scripts/lib/`,
       ]);
     }
     assert.deepEqual(wrongImports('scripts/release/build.test.ts', source), []);

@@ -10,11 +10,11 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { cacheDirectory } from '../scripts/lib/cache.ts';
 import { secondsSince } from '../scripts/lib/progress.ts';
-import { VARIANTS } from './e2e/variants.ts';
-import { runPart } from './runner/execute.ts';
-import { failure, print, printSummary, type Result, sumResults } from './runner/files.ts';
-import { type Setup, startSetup } from './runner/setup.ts';
-import { type Part, selectParts } from './runner/suites.ts';
+import { runPart } from './tools/runner/execute.ts';
+import { failure, print, printSummary, type Result, sumResults } from './tools/runner/files.ts';
+import { type Setup, startSetup } from './tools/runner/setup.ts';
+import { type Part, selectParts } from './tools/runner/suites.ts';
+import { VARIANTS } from './tools/variants.ts';
 
 // Most test files run in their own process, where recompiling the same modules would take a third of the time.
 process.env.NODE_COMPILE_CACHE ??= join(cacheDirectory(), 'compiled');

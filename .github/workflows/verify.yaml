@@ -49,5 +49,5 @@ jobs:
       - uses: ./.github/actions/setup
       - run: node scripts/ready.cjs
       # The runner's image has Docker, kind, kubectl and Helm.
-      - run: node_modules/.bin/node test/verify/quickstart.ts > "$RUNNER_TEMP/quickstart.sh"
+      - run: node_modules/.bin/node test/tools/verify/quickstart.ts > "$RUNNER_TEMP/quickstart.sh"
       - run: bash -ex "$RUNNER_TEMP/quickstart.sh"

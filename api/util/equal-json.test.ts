@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { fc } from '../../test/property.ts';
+import { fc } from '../../test/tools/property.ts';
 import { equalJson } from './equal-json.ts';
 
 const reordered = (value: unknown): unknown => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fc } from '../../test/property.ts';
+import { fc } from '../../test/tools/property.ts';
 import { decodeKey, escapeKey } from './key-text.ts';
 import { plainText } from './plain-text.ts';
 

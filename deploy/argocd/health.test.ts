@@ -7,7 +7,7 @@ import { REASONS } from '../../api/reasons.ts';
 import { parseKinds } from '../../kubectl/validate/kinds.ts';
 import { root } from '../../scripts/release/bundle.ts';
 import { definitions } from '../../scripts/schema.ts';
-import { fc } from '../../test/property.ts';
+import { fc } from '../../test/tools/property.ts';
 import {
   type Health,
   healthChecks,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { fc } from '../../test/property.ts';
+import { fc } from '../../test/tools/property.ts';
 import { validateCertificate } from '../tls/certificate-limits.ts';
 import { peerNames, serverNames } from '../tls/certificate-names.ts';
 import { renderCertificateSet } from '../tls/certificates.ts';

@@ -5,7 +5,7 @@ import { describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { STORE_KINDS, type StoreKind, URI_PARTS } from '../../api/backup/stores.ts';
 import { artifactKey } from '../../runtime/core/store/manifest.ts';
-import { randomFrom } from '../../test/random.ts';
+import { randomFrom } from '../../test/tools/random.ts';
 import { asRecord } from '../composing/cluster.ts';
 import type { LimitedKind } from './limits.ts';
 import { findViolations } from './violations.ts';

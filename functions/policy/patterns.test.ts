@@ -1,8 +1,8 @@
-/** The API server evaluates the same expressions, which `test/schema/policy.test.ts` checks with such URLs. */
+/** The API server evaluates the same expressions, which `test/contract/api/policy.test.ts` checks with such URLs. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdPolicyLimits } from '../../api/generated/etcdpolicy.gen.ts';
-import { randomFrom } from '../../test/random.ts';
+import { randomFrom } from '../../test/tools/random.ts';
 import { ENDPOINT_PATTERNS, randomEndpoint } from './endpoints.fixture.ts';
 import { findViolations } from './violations.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { RunFunctionRequest, RunFunctionResponse } from '@crossplane-org/function-sdk-typescript';
-import { fc } from '../../test/property.ts';
+import { fc } from '../../test/tools/property.ts';
 
 import { decodeRequest, encodeResponse } from './run-function.ts';
 

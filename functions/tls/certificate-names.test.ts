@@ -10,7 +10,7 @@ import {
   peerServiceName,
   peerURL,
 } from '../../api/names.ts';
-import { fc } from '../../test/property.ts';
+import { fc } from '../../test/tools/property.ts';
 import { type CertificateNames, peerNames, serverNames } from './certificate-names.ts';
 
 const label = (maxLength: number): fc.Arbitrary<string> =>

@@ -1,6 +1,6 @@
 /**
  * Kubeconfigs, proxies and CAs, with what kubectl makes of them. The unit tests hold the plugin to these results, and
- * test/contract/kubectl-files.test.ts holds kubectl to them. All servers run in the test's process.
+ * test/contract/kubectl/kubectl-files.test.ts holds kubectl to them. All servers run in the test's process.
  */
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';

@@ -10,7 +10,7 @@ import { describe, it } from 'node:test';
 import type { Decision } from '../../runtime/core/plan.ts';
 import { memberStatus } from '../../runtime/core/report/member-report.ts';
 import { quorumStatus } from '../../runtime/core/report/report.ts';
-import { decisionsIn } from '../../test/scenarios/runner.ts';
+import { decisionsIn } from '../../test/simulated/scenarios/runner.ts';
 import { removableMemberID } from '../cluster/details.ts';
 import { ifKnown, known, type ObservedCluster } from '../cluster/observed.ts';
 import { buildRecovery } from '../commands/recover/model.ts';
@@ -53,7 +53,7 @@ const clusterAfter = (decision: Decision): ObservedCluster => {
   } as unknown as ObservedCluster;
 };
 
-const directory = join(import.meta.dirname, '../../test/scenarios');
+const directory = join(import.meta.dirname, '../../test/simulated/scenarios');
 const states = readdirSync(directory)
   .filter((file) => file.endsWith('.txt'))
   .flatMap((file) =>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { shardOf } from '../../api/shards.ts';
 import { resources } from '../../runtime/ports/kube.ts';
-import { startFakeKube } from '../../test/fakes/fake-kube.ts';
+import { startFakeKube } from '../../test/tools/fakes/fake-kube.ts';
 import { SYSTEM_NAMESPACE as namespace, RUNTIME } from '../advice/actions.ts';
 import { readLastRenewal } from './read-lease.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { resources } from '../../runtime/ports/kube.ts';
-import { StatusError } from '../../test/fakes/fake-kube-store.ts';
+import { StatusError } from '../../test/tools/fakes/fake-kube-store.ts';
 import { createFakeApi, type FakeApi, NAMESPACE, NOW, runAs } from '../commands/user.fixture.ts';
 import type { Command } from './command.ts';
 import { runInTemporaryPod } from './temporary-pod.ts';

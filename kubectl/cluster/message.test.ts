@@ -41,7 +41,7 @@ describe('an operator message', () => {
   });
 
   it('loses no text for the messages in the scenario files', async () => {
-    const directory = join(import.meta.dirname, '../../test/scenarios');
+    const directory = join(import.meta.dirname, '../../test/simulated/scenarios');
     let optionCount = 0;
     for (const file of ['quorum-lost', 'recovery', 'recovery-from-snapshot', 'memory']) {
       const text = await readFile(join(directory, `${file}.txt`), 'utf8');

@@ -15,7 +15,7 @@ import { buildOverview } from './overview.ts';
 import { buildStatus } from './status.ts';
 import { overviewText, statusText } from './status-text.ts';
 
-const golden = join(import.meta.dirname, '../../test/golden');
+const golden = join(import.meta.dirname, '../../test/contract/functions');
 const NOW = Date.parse('2026-01-01T00:04:00Z');
 const page = { width: 100, colours: false };
 
@@ -67,7 +67,7 @@ describe('the state of a cluster', () => {
     ['record-lost', 'Unknown', /may or may not be serving/],
   ];
   for (const [directory, state, sentence] of cases) {
-    it(`is ${state} for the objects of test/golden/${directory}`, async () => {
+    it(`is ${state} for the objects of test/contract/functions/${directory}`, async () => {
       const status = buildStatus(await loadGoldenCase(directory));
       assert.equal(status.state, state);
       assert.match(status.sentence, sentence);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { resources } from '../../runtime/ports/kube.ts';
-import { CLUSTER, createHarness, type Harness } from '../../test/controllers/harness.ts';
+import { CLUSTER, createHarness, type Harness } from '../../test/simulated/support/harness.ts';
 import { explain } from './explain/command.ts';
 import { manifests } from './manifests/command.ts';
 import { recover } from './recover/command.ts';

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { buffer } from 'node:stream/consumers';
 import { type Kube, KubeError, resources } from '../../runtime/ports/kube.ts';
-import { type InProcessKube, kubeInProcess } from '../../test/fakes/fake-kube-in-process.ts';
-import { fakeKubeStore, type Store } from '../../test/fakes/fake-kube-store.ts';
+import { type InProcessKube, kubeInProcess } from '../../test/tools/fakes/fake-kube-in-process.ts';
+import { fakeKubeStore, type Store } from '../../test/tools/fakes/fake-kube-store.ts';
 import type { Command, CommandArgs, CommandContext, Connection, Output } from '../cli/command.ts';
 import { readFiles } from '../files/read.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Inputs with the values that kubectl reads from them. The unit tests hold the parser to these values, and
- * test/contract/kubectl-files.test.ts holds kubectl to them.
+ * test/contract/kubectl/kubectl-files.test.ts holds kubectl to them.
  */
 
 /** A manifest with `body` as the rest of the document. */

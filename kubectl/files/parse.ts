@@ -1,6 +1,6 @@
 /**
  * Parses manifests and kubeconfigs with the `yaml` package, set up to give the values that kubectl sends to the API
- * server. test/contract/kubectl-files.test.ts compares the two.
+ * server. test/contract/kubectl/kubectl-files.test.ts compares the two.
  */
 import { isRecord } from '../util/fields.ts';
 import { FileError, formatPlace, type TextFile } from './read.ts';

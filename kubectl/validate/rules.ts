@@ -1,5 +1,5 @@
 /**
- * Evaluates what Kubernetes adds to JSON Schema: CEL rules and the uniqueness of list items. The tests in test/schema
+ * Evaluates what Kubernetes adds to JSON Schema: CEL rules and the uniqueness of list items. The tests in test/contract/api
  * compare the results with a real API server's.
  */
 import { sortedJson } from '../../api/util/sorted-json.ts';

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { createServer as createTcpServer, type Server } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { createServer } from 'node:tls';
-import { createCa, peerIdentity } from '../../test/e2e/own-secrets.ts';
+import { createCa, peerIdentity } from '../../test/e2e/support/own-secrets.ts';
 import { handshake } from './handshake.ts';
 
 const of = { cluster: 'demo', namespace: 'ns' };

@@ -15,7 +15,7 @@ import { Readable } from 'node:stream';
 import { describe, type TestContext, test } from 'node:test';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { issue, SERVER_AUTH } from '../../functions/server/certificates.fixture.ts';
-import { accessInPod } from '../../test/fakes/service-account.ts';
+import { accessInPod } from '../../test/tools/fakes/service-account.ts';
 import { resources } from '../ports/kube.ts';
 import { createMemberClient } from './etcd/member-client.ts';
 import { header, Stub } from './etcd/stub-member.fixture.ts';

@@ -1,7 +1,7 @@
 /**
  * The rules of Go's crypto/x509 and crypto/tls that OpenSSL does not apply when it parses a certificate or verifies a
  * single signature. etcd is written in Go, so it rejects a certificate that violates any of them.
- * `test/contract/certificate-rules.test.ts` checks them against real etcd.
+ * `test/contract/certificates/certificate-rules.test.ts` checks them against real etcd.
  */
 import type { X509Certificate } from 'node:crypto';
 import { plainText } from '../../api/util/plain-text.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { directCache } from '../../test/controllers/direct-cache.ts';
-import { fakeClock } from '../../test/fakes/fake-clock.ts';
-import { startFakeKube } from '../../test/fakes/fake-kube.ts';
+import { directCache } from '../../test/simulated/support/direct-cache.ts';
+import { fakeClock } from '../../test/tools/fakes/fake-clock.ts';
+import { startFakeKube } from '../../test/tools/fakes/fake-kube.ts';
 import { resources } from '../ports/kube.ts';
 import { createStatusCorrector } from './stale-status.ts';
 

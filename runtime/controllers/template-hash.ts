@@ -41,7 +41,7 @@ export const templateHash: Hash = hashOf(({ template: { spec, metadata }, option
 
 /**
  * Hashes what takes effect only in a new Pod. This hash identifies a revision, so another computation would start a
- * rollout in every cluster. test/upgrade/frozen.test.ts guards it.
+ * rollout in every cluster. test/unit/stored/frozen.test.ts guards it.
  */
 export const restartHash: Hash = hashOf(restartRelevantSpec);
 

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fingerprint } from '../../api/util/fingerprint.ts';
-import { parseObserved } from '../../test/scenarios/notation.ts';
+import { parseObserved } from '../../test/simulated/scenarios/notation.ts';
 import { known, unknown } from './cluster/fact.ts';
 import type { Observed, ObservedMember, ObservedPod, ObservedQuorum, ObservedRetained } from './cluster/observed.ts';
 import { classify } from './cluster/state.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fc } from '../../test/property.ts';
-import { clusterDescriptions } from '../../test/scenarios/arbitraries.ts';
-import { parseObserved } from '../../test/scenarios/notation.ts';
+import { clusterDescriptions } from '../../test/simulated/scenarios/arbitraries.ts';
+import { parseObserved } from '../../test/simulated/scenarios/notation.ts';
+import { fc } from '../../test/tools/property.ts';
 import { unknown } from './cluster/fact.ts';
 import type { Observed, ObservedPod } from './cluster/observed.ts';
 import type { Step } from './cluster/steps.ts';

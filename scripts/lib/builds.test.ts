@@ -3,8 +3,8 @@ import { mkdtempDisposable, readdir, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { neededBuilds } from '../../test/cluster/lifecycle.ts';
-import { withEnv } from '../../test/with-env.ts';
+import { neededBuilds } from '../../test/tools/cluster/lifecycle.ts';
+import { withEnv } from '../../test/tools/with-env.ts';
 import {
   buildDirectory,
   builds,

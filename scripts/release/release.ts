@@ -62,7 +62,9 @@ if (tag !== undefined && tag !== release) {
 }
 if (sign !== undefined && !push) throw new Error('--sign needs --push, because signatures are stored in the registry');
 if (!unverified) {
-  const { status } = spawnSync(process.execPath, [join(root, 'test/verify/cli.ts'), '--status'], { stdio: 'inherit' });
+  const { status } = spawnSync(process.execPath, [join(root, 'test/tools/verify/cli.ts'), '--status'], {
+    stdio: 'inherit',
+  });
   if (status !== 0) {
     console.error('This commit is not verified. Run npm run verify, or add --unverified to build it anyway.');
     process.exit(1);

@@ -15,10 +15,10 @@ import { AGENT_COMMAND, RESTORE_REQUEST_ENV } from '../../runtime/core/restore/s
 import { readLocation, storeOf } from '../../runtime/core/store/stores.ts';
 import { versions } from '../../scripts/lib/versions.ts';
 import { bundle, programs } from '../../scripts/release/bundle.ts';
-import { type ArchiveLab, openArchiveLab } from '../contract/archive-lab.ts';
-import { azurite, fakeGcs } from '../contract/cloud-emulators.ts';
-import { keysAgentCommand } from '../contract/keys-agent.ts';
-import { storeEnv } from '../contract/snapshot-agent.ts';
+import { type ArchiveLab, openArchiveLab } from '../contract/support/archive-lab.ts';
+import { azurite, fakeGcs } from '../contract/support/cloud-emulators.ts';
+import { keysAgentCommand } from '../contract/support/keys-agent.ts';
+import { storeEnv } from '../contract/support/snapshot-agent.ts';
 import type { Measurement } from './function.ts';
 import { type RunResult, readCpuSeconds, readMemory, runMeasured } from './process.ts';
 

@@ -5,10 +5,19 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdClusterSpec } from '../../api/generated/etcdcluster.gen.ts';
 import { isReady } from '../../runtime/controllers/observe/pods.ts';
-import { watchBreaker } from '../e2e/api-usage.ts';
-import { edit, etcdCluster, inMemory, OLDER_VERSION, podsOf, ready, uidsOf, VERSION } from '../e2e/etcd-cluster.ts';
-import { eventually, notYet } from '../e2e/eventually.ts';
-import type { TestNamespace } from '../e2e/namespace.ts';
+import { watchBreaker } from '../e2e/support/api-usage.ts';
+import {
+  edit,
+  etcdCluster,
+  inMemory,
+  OLDER_VERSION,
+  podsOf,
+  ready,
+  uidsOf,
+  VERSION,
+} from '../e2e/support/etcd-cluster.ts';
+import { eventually, notYet } from '../e2e/support/eventually.ts';
+import type { TestNamespace } from '../e2e/support/namespace.ts';
 import { inPlace, median } from './cluster.ts';
 import type { Measurement } from './function.ts';
 

@@ -8,10 +8,24 @@ import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { clientServiceName } from '../../api/names.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { Resource } from '../../runtime/ports/kube.ts';
-import { conditionOf, etcdCluster, inMemory, podOf, podsOf, ready, waitForCleanup } from '../e2e/etcd-cluster.ts';
-import { recordHistory } from '../e2e/history.ts';
-import { assertSingleCluster, fetchMemberList, leaderAndFollower, reachable } from '../e2e/identity.ts';
-import { allKinds, connected, TEST_NAMESPACE_LABEL, type TestNamespace, useNamespace } from '../e2e/namespace.ts';
+import {
+  conditionOf,
+  etcdCluster,
+  inMemory,
+  podOf,
+  podsOf,
+  ready,
+  waitForCleanup,
+} from '../e2e/support/etcd-cluster.ts';
+import { recordHistory } from '../e2e/support/history.ts';
+import { assertSingleCluster, fetchMemberList, leaderAndFollower, reachable } from '../e2e/support/identity.ts';
+import {
+  allKinds,
+  connected,
+  TEST_NAMESPACE_LABEL,
+  type TestNamespace,
+  useNamespace,
+} from '../e2e/support/namespace.ts';
 import type { Measurement } from './function.ts';
 
 export const RUNS = Number(process.env.ETCD_OPERATOR_BENCH_RUNS ?? 5);

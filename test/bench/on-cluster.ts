@@ -8,12 +8,12 @@ import {
   publishThisCommit,
   runningImages,
   timeout,
-} from '../acceptance/releases.ts';
-import { connect } from '../cluster/cluster.ts';
-import { installOperator } from '../cluster/install.ts';
-import { down } from '../cluster/lifecycle.ts';
-import { etcdCluster, ready } from '../e2e/etcd-cluster.ts';
-import { allKinds, TEST_NAMESPACE_LABEL, type TestNamespace } from '../e2e/namespace.ts';
+} from '../acceptance/support/releases.ts';
+import { etcdCluster, ready } from '../e2e/support/etcd-cluster.ts';
+import { allKinds, TEST_NAMESPACE_LABEL, type TestNamespace } from '../e2e/support/namespace.ts';
+import { connect } from '../tools/cluster/cluster.ts';
+import { installOperator } from '../tools/cluster/install.ts';
+import { down } from '../tools/cluster/lifecycle.ts';
 import { inPlace } from './cluster.ts';
 import type { Measurement } from './function.ts';
 import { printMeasurement } from './print.ts';

@@ -18,8 +18,8 @@ import { render } from '../../functions/policy/pipeline.ts';
 import { decodeRequest, encodeResponse } from '../../functions/server/run-function.ts';
 import { compose } from '../../functions/steps.ts';
 import { root } from '../../scripts/release/bundle.ts';
-import { type ApiServer, startApiServer } from '../schema/apiserver.ts';
-import { definitions } from '../schema/definitions.ts';
+import { type ApiServer, startApiServer } from '../contract/api/apiserver.ts';
+import { definitions } from '../contract/api/definitions.ts';
 import type { Measurement } from './function.ts';
 
 const CLUSTERS = 500;

@@ -6,11 +6,11 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { EtcdCluster } from '../../api/generated/etcdcluster.gen.ts';
 import { certificateSecretName, LABELS, PORTS } from '../../api/names.ts';
 import type { Resource } from '../../runtime/ports/kube.ts';
-import { conditionOf, etcdCluster, podsOf, ready } from '../e2e/etcd-cluster.ts';
-import { recordHistory } from '../e2e/history.ts';
-import { reachable } from '../e2e/identity.ts';
-import { issuers } from '../e2e/issuers.ts';
-import { allKinds, type TestNamespace } from '../e2e/namespace.ts';
+import { conditionOf, etcdCluster, podsOf, ready } from '../e2e/support/etcd-cluster.ts';
+import { recordHistory } from '../e2e/support/history.ts';
+import { reachable } from '../e2e/support/identity.ts';
+import { issuers } from '../e2e/support/issuers.ts';
+import { allKinds, type TestNamespace } from '../e2e/support/namespace.ts';
 import {
   readClientTls,
   type SecureOptions,
@@ -18,7 +18,7 @@ import {
   secretFingerprint,
   secureTraffic,
   servedFingerprint,
-} from '../e2e/secure-traffic.ts';
+} from '../e2e/support/secure-traffic.ts';
 import { inPlace } from './cluster.ts';
 import type { Measurement } from './function.ts';
 

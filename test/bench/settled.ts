@@ -3,9 +3,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { IDLE_SECONDS, SETTLED_SECONDS } from '../../functions/composing/cluster-state.ts';
 import type { KubeObject, Stored } from '../../runtime/ports/kube.ts';
 import { functionName, runtimeName } from '../../scripts/release/names.ts';
-import { resourceVersions } from '../e2e/api-usage.ts';
-import { etcdCluster, ready } from '../e2e/etcd-cluster.ts';
-import { allKinds, type TestNamespace } from '../e2e/namespace.ts';
+import { resourceVersions } from '../e2e/support/api-usage.ts';
+import { etcdCluster, ready } from '../e2e/support/etcd-cluster.ts';
+import { allKinds, type TestNamespace } from '../e2e/support/namespace.ts';
 import { inPlace } from './cluster.ts';
 import type { Measurement } from './function.ts';
 

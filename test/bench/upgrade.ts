@@ -1,10 +1,10 @@
 /** Measures the longest gap between successful writes during a rolling upgrade and the following downgrade. */
 
-import { writer } from '../e2e/client.ts';
-import { etcdCluster, getCluster, OLDER_VERSION, ready, VERSION } from '../e2e/etcd-cluster.ts';
-import { eventually, notYet } from '../e2e/eventually.ts';
-import { assertSingleCluster } from '../e2e/identity.ts';
-import type { TestNamespace } from '../e2e/namespace.ts';
+import { writer } from '../e2e/support/client.ts';
+import { etcdCluster, getCluster, OLDER_VERSION, ready, VERSION } from '../e2e/support/etcd-cluster.ts';
+import { eventually, notYet } from '../e2e/support/eventually.ts';
+import { assertSingleCluster } from '../e2e/support/identity.ts';
+import type { TestNamespace } from '../e2e/support/namespace.ts';
 import { inPlace } from './cluster.ts';
 import type { Measurement } from './function.ts';
 

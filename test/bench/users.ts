@@ -12,16 +12,16 @@ import { createEtcdHealthProbe } from '../../runtime/adapters/etcd/health-probe.
 import { createMemberClient } from '../../runtime/adapters/etcd/member-client.ts';
 import type { Resource } from '../../runtime/ports/kube.ts';
 import { secretBytes } from '../../runtime/ports/secrets.ts';
-import { resourceVersions } from '../e2e/api-usage.ts';
-import { conditionOf, etcdCluster, podsOf } from '../e2e/etcd-cluster.ts';
-import { eventually, notYet } from '../e2e/eventually.ts';
-import { recordHistory } from '../e2e/history.ts';
-import { reachable } from '../e2e/identity.ts';
-import { issuedBy, issuers } from '../e2e/issuers.ts';
-import { allKinds, type TestNamespace } from '../e2e/namespace.ts';
-import { runtimeMetrics } from '../e2e/runtime.ts';
-import { readClientTls } from '../e2e/secure-traffic.ts';
-import { authSpec, rootSecret, securedCluster } from '../e2e/secured-cluster.ts';
+import { resourceVersions } from '../e2e/support/api-usage.ts';
+import { conditionOf, etcdCluster, podsOf } from '../e2e/support/etcd-cluster.ts';
+import { eventually, notYet } from '../e2e/support/eventually.ts';
+import { recordHistory } from '../e2e/support/history.ts';
+import { reachable } from '../e2e/support/identity.ts';
+import { issuedBy, issuers } from '../e2e/support/issuers.ts';
+import { allKinds, type TestNamespace } from '../e2e/support/namespace.ts';
+import { runtimeMetrics } from '../e2e/support/runtime.ts';
+import { readClientTls } from '../e2e/support/secure-traffic.ts';
+import { authSpec, rootSecret, securedCluster } from '../e2e/support/secured-cluster.ts';
 import { inPlace, RUNS, summarize } from './cluster.ts';
 import type { Measurement } from './function.ts';
 

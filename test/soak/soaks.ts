@@ -6,19 +6,19 @@ import { once } from 'node:events';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { connect } from '../cluster/cluster.ts';
-import { installOperator } from '../cluster/install.ts';
-import { allCrashPoints, runScenario, type ScenarioResult } from '../controllers/crashes.ts';
-import { checkRandomFaults, STORAGE_KINDS } from '../controllers/random-faults.ts';
-import type { Scenario } from '../controllers/scenario.ts';
-import { scenarios } from '../controllers/scenarios.ts';
-import { checkSequences } from '../controllers/sequences/run-sequence.ts';
-import { checkRandomEdits, EDIT_STARTS as STORAGES } from '../controllers/status/plan-predictions.ts';
-import { VARIANTS } from '../e2e/variants.ts';
-import { explore as exploreModel, type Sweep } from '../model/explorer.ts';
-import { sweeps } from '../model/sweeps.ts';
-import { explore, WALK_PROFILES } from '../scenarios/explore.ts';
-import { REAL_PLANNER } from '../scenarios/simulate.ts';
+import { checkRandomFaults, STORAGE_KINDS } from '../simulated/combined/random-faults.ts';
+import { checkRandomEdits, EDIT_STARTS as STORAGES } from '../simulated/kubectl/plan-predictions.ts';
+import { explore as exploreModel, type Sweep } from '../simulated/model/explorer.ts';
+import { sweeps } from '../simulated/model/sweeps.ts';
+import { checkSequences } from '../simulated/rollout/sequences/run-sequence.ts';
+import { explore, WALK_PROFILES } from '../simulated/scenarios/explore.ts';
+import { REAL_PLANNER } from '../simulated/scenarios/simulate.ts';
+import type { CrashTest } from '../simulated/support/crash-test.ts';
+import { crashTests } from '../simulated/support/crash-tests.ts';
+import { allCrashPoints, type CrashTestResult, runCrashTest } from '../simulated/support/crashes.ts';
+import { connect } from '../tools/cluster/cluster.ts';
+import { installOperator } from '../tools/cluster/install.ts';
+import { VARIANTS } from '../tools/variants.ts';
 import { runChaos } from './chaos/run.ts';
 import { runLife } from './life/run.ts';
 import { parseCell, scheduleOf } from './life/schedule.ts';
@@ -45,7 +45,7 @@ const parseCaseName = <T extends string>(
 const numberIn = (text: string): number => Number(/\d+/.exec(text)?.[0]);
 
 const days: Soak = {
-  what: 'the whole controller against fakes with random faults, as in test/controllers/random-faults.ts',
+  what: 'the whole controller against fakes with random faults, as in test/simulated/combined/random-faults.ts',
   cases: (seed) => seeded(STORAGE_KINDS, seed),
   run: async (name) => {
     const { what, rest } = parseCaseName(name, STORAGE_KINDS);
@@ -56,7 +56,7 @@ const days: Soak = {
 const EDITS = 20;
 
 const edits: Soak = {
-  what: 'random spec edits, each predicted by kubectl etcd plan and then applied, as in test/controllers/status/plan-predictions.ts',
+  what: 'random spec edits, each predicted by kubectl etcd plan and then applied, as in test/simulated/kubectl/plan-predictions.ts',
   cases: (seed) => seeded(STORAGES, seed),
   run: async (name) => {
     const { what, rest } = parseCaseName(name, STORAGES);
@@ -65,7 +65,7 @@ const edits: Soak = {
 };
 
 const sequences: Soak = {
-  what: 'random sequences of commits and events, as in test/controllers/sequences',
+  what: 'random sequences of commits and events, as in test/simulated/rollout/sequences',
   cases: (seed) => seeded(['sequence'], seed),
   run: async (name) => checkSequences(numberIn(parseCaseName(name, ['sequence']).rest), 1),
 };
@@ -73,7 +73,7 @@ const sequences: Soak = {
 const weathers = Object.keys(WALK_PROFILES) as (keyof typeof WALK_PROFILES)[];
 
 const walks: Soak = {
-  what: 'the planner with random faults in a simulated cluster, as in test/scenarios/explore.ts',
+  what: 'the planner with random faults in a simulated cluster, as in test/simulated/scenarios/explore.ts',
   cases: (seed) => seeded(weathers, seed),
   run: async (name) => {
     const { what, rest } = parseCaseName(name, weathers);
@@ -81,26 +81,28 @@ const walks: Soak = {
   },
 };
 
-const crashScenarios = new Map(
-  scenarios.filter(({ skipCrashes }) => skipCrashes !== true).map((scenario) => [scenario.name, scenario]),
+const withCrashes = new Map(
+  crashTests.filter(({ skipCrashes }) => skipCrashes !== true).map((crashTest) => [crashTest.name, crashTest]),
 );
-const undisturbed = new Map<string, Promise<ScenarioResult>>();
+const undisturbed = new Map<string, Promise<CrashTestResult>>();
 
-const findScenario = (name: string): { readonly story: Scenario; readonly baseline: Promise<ScenarioResult> } => {
-  const scenario = crashScenarios.get(parseCaseName(name, [...crashScenarios.keys()]).what) as Scenario;
-  const baseline = undisturbed.get(scenario.name) ?? runScenario(scenario);
-  undisturbed.set(scenario.name, baseline);
-  return { story: scenario, baseline };
+const findCrashTest = (
+  name: string,
+): { readonly crashTest: CrashTest; readonly baseline: Promise<CrashTestResult> } => {
+  const crashTest = withCrashes.get(parseCaseName(name, [...withCrashes.keys()]).what) as CrashTest;
+  const baseline = undisturbed.get(crashTest.name) ?? runCrashTest(crashTest);
+  undisturbed.set(crashTest.name, baseline);
+  return { crashTest, baseline };
 };
 
 const deaths: Soak = {
-  what: 'the scenarios of test/controllers, repeated with a controller crash at each possible point',
+  what: 'the crash tests of test/simulated, repeated with a controller crash at each possible point',
   async *cases(seed) {
-    const names = [...crashScenarios.keys()];
+    const names = [...withCrashes.keys()];
     const first = seed % names.length;
     for (const name of [...names.slice(first), ...names.slice(0, first)]) {
-      // A scenario that fails even without a crash becomes a case of its own, so that the summary shows the reason.
-      const writes = await findScenario(name).baseline.then(
+      // A test that fails even without a crash becomes a case of its own, so that the summary shows the reason.
+      const writes = await findCrashTest(name).baseline.then(
         (played) => played.writes,
         () => undefined,
       );
@@ -109,11 +111,11 @@ const deaths: Soak = {
     }
   },
   run: async (name) => {
-    const { story: scenario, baseline } = findScenario(name);
+    const { crashTest, baseline } = findCrashTest(name);
     const { finalState: ending, writes } = await baseline;
-    const death = allCrashPoints(writes).find((point) => name === `${scenario.name}${SEPARATOR}${point}`);
-    assert.ok(death, `the scenario has no such crash point: ${name}`);
-    const { finalState: found, crashes: died } = await runScenario(scenario, new Set([death]));
+    const death = allCrashPoints(writes).find((point) => name === `${crashTest.name}${SEPARATOR}${point}`);
+    assert.ok(death, `the test has no such crash point: ${name}`);
+    const { finalState: found, crashes: died } = await runCrashTest(crashTest, new Set([death]));
     assert.deepEqual(died, [death]);
     assert.deepEqual(found, ending);
   },
@@ -139,7 +141,7 @@ const model: Soak = {
 const root = join(import.meta.dirname, '../..');
 
 const runTestFile = async (file: string, chosen: Readonly<Record<string, string>>): Promise<void> => {
-  const child = spawn(process.execPath, [join(root, 'test/runner/cli.ts'), join(root, file)], {
+  const child = spawn(process.execPath, [join(root, 'test/tools/runner/cli.ts'), join(root, file)], {
     // With NODE_TEST_CONTEXT, which is set while a test runs the soak, node:test would run no files.
     env: { ...process.env, NODE_TEST_CONTEXT: undefined, ...chosen },
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -169,7 +171,7 @@ const archive: Soak = {
   cases: (seed) => seeded(ARCHIVE_TESTS, seed),
   run: async (name) => {
     const { what, rest } = parseCaseName(name, ARCHIVE_TESTS);
-    await runTestFile(`test/contract/${what}.test.ts`, { ARCHIVE_SEED: String(numberIn(rest)) });
+    await runTestFile(`test/contract/archiver/${what}.test.ts`, { ARCHIVE_SEED: String(numberIn(rest)) });
   },
 };
 

@@ -4,10 +4,10 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { OPEN_NETWORK_POLICY } from '../../../api/network-access.ts';
-import { CLUSTER, createHarness, type Harness, NAMESPACE } from '../../../test/controllers/harness.ts';
-import { authOn, setRootPassword } from '../../../test/controllers/security/auth-scenarios.ts';
-import { fullTls, putCertificates } from '../../../test/controllers/security/tls-secrets.ts';
-import { type Frozen, membersIn } from '../../../test/upgrade/pipeline.ts';
+import { fullTls, putCertificates } from '../../../test/simulated/certificates/tls-secrets.ts';
+import { CLUSTER, createHarness, type Harness, NAMESPACE } from '../../../test/simulated/support/harness.ts';
+import { authOn, setRootPassword } from '../../../test/simulated/users/auth.crashes.ts';
+import { type Frozen, membersIn } from '../../../test/unit/stored/pipeline.ts';
 import { forbidding } from '../user.fixture.ts';
 import { networkPolicies, readClusters } from './read-installation.ts';
 import type { Check } from './result.ts';
@@ -85,7 +85,7 @@ describe('kubectl etcd check before an upgrade', () => {
 });
 
 describe('kubectl etcd check on the objects of the previous release', () => {
-  const frozen = readFileSync(new URL('../../../test/upgrade/ef69681.jsonl', import.meta.url), 'utf8')
+  const frozen = readFileSync(new URL('../../../test/unit/stored/ef69681.jsonl', import.meta.url), 'utf8')
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as Frozen);

@@ -1,4 +1,4 @@
-/** How `kubectl etcd convert` reads and prints. test/conversion covers the conversion of each field. */
+/** How `kubectl etcd convert` reads and prints. test/unit/conversion covers the conversion of each field. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { createFakeApi, runAs } from '../user.fixture.ts';

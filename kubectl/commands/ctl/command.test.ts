@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { type FakeKube, startFakeKube } from '../../../test/fakes/fake-kube.ts';
+import { type FakeKube, startFakeKube } from '../../../test/tools/fakes/fake-kube.ts';
 import type { CommandContext } from '../../cli/command.ts';
 import { ctl } from './command.ts';
 

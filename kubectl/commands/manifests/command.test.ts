@@ -5,7 +5,7 @@ import type { ReplicaSet } from 'kubernetes-types/apps/v1.js';
 import { parseAllDocuments } from 'yaml';
 import { API_VERSION } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { createHarness, type Harness } from '../../../test/controllers/harness.ts';
+import { clientIdentity } from '../../../test/e2e/support/own-secrets.ts';
 import {
   bootstrappedWithTls,
   ca,
@@ -13,8 +13,8 @@ import {
   longValidity,
   putCertificates,
   putTlsSecret,
-} from '../../../test/controllers/security/tls-secrets.ts';
-import { clientIdentity } from '../../../test/e2e/own-secrets.ts';
+} from '../../../test/simulated/certificates/tls-secrets.ts';
+import { createHarness, type Harness } from '../../../test/simulated/support/harness.ts';
 import { networkPolicies } from '../check/read-installation.ts';
 import { NAMESPACE, runAs } from '../user.fixture.ts';
 import { manifests } from './command.ts';

@@ -5,7 +5,7 @@ import { adoptedVoterSelector, clusterLabels } from '../../../api/names.ts';
 import { OPEN_NETWORK_POLICY } from '../../../api/network-access.ts';
 import { peerServiceSpec } from '../../../api/peer-service.ts';
 import { KubeError } from '../../../runtime/ports/kube.ts';
-import { bitnami, createAll, ownedBy, PODS, plain } from '../../../test/acceptance/migrate/sources.ts';
+import { bitnami, createAll, ownedBy, PODS, plain } from '../../../test/acceptance/migration/sources.ts';
 import { MIGRATION } from '../../migration/core/migration.ts';
 import { type Json, KINDS } from '../../migration/core/objects.ts';
 import { decodeRelease } from '../../migration/helm.ts';

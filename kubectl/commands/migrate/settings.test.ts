@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import { policy, reconcile } from '../../../functions/policy/policy.fixture.ts';
-import { createAll, PODS, plain } from '../../../test/acceptance/migrate/sources.ts';
+import { createAll, PODS, plain } from '../../../test/acceptance/migration/sources.ts';
 import { convertValues } from '../../conversion/bitnami/values.ts';
 import type { Conversion } from '../../conversion/manifest.ts';
 import { convert } from '../../conversion/objects.ts';

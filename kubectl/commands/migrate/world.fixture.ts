@@ -17,8 +17,8 @@ import {
   PODS,
   plain,
   type Site,
-} from '../../../test/acceptance/migrate/sources.ts';
-import { createCa, serverIdentity } from '../../../test/e2e/own-secrets.ts';
+} from '../../../test/acceptance/migration/sources.ts';
+import { createCa, serverIdentity } from '../../../test/e2e/support/own-secrets.ts';
 import { ALL_KINDS, type Json, KINDS, type Kind, type Live } from '../../migration/core/objects.ts';
 import { encodeRelease } from '../../migration/helm.ts';
 import { ACCESS_REVIEWS } from '../../migration/preflight.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorum } from '../../../api/generated/etcdquorum.gen.ts';
 import { type Kube, resources } from '../../../runtime/ports/kube.ts';
-import { createHarness, type Harness } from '../../../test/controllers/harness.ts';
+import { createHarness, type Harness } from '../../../test/simulated/support/harness.ts';
 import type { CommandContext } from '../../cli/command.ts';
 import { recover } from './command.ts';
 

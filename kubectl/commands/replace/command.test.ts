@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { createHarness, type Harness } from '../../../test/controllers/harness.ts';
+import { createHarness, type Harness } from '../../../test/simulated/support/harness.ts';
 import type { Command } from '../../cli/command.ts';
 import { lead } from '../lead/command.ts';
 import { runAs } from '../user.fixture.ts';

@@ -1,4 +1,4 @@
-/** What Azurite does not show. test/acceptance/cloud-stores.test.ts runs the store contract against it. */
+/** What Azurite does not show. test/acceptance/store/cloud-stores.test.ts runs the store contract against it. */
 import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
@@ -8,7 +8,7 @@ import { Readable } from 'node:stream';
 import { describe, type TestContext, test } from 'node:test';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { issue, SERVER_AUTH } from '../../../functions/server/certificates.fixture.ts';
-import { withEnv } from '../../../test/with-env.ts';
+import { withEnv } from '../../../test/tools/with-env.ts';
 import { AZURE_METADATA_ENV } from '../../core/store/azure.ts';
 import { type Answer, type Seen, scripted } from '../http-store/server.fixture.ts';
 import { forwardProxy } from '../s3/server.fixture.ts';

@@ -1,9 +1,9 @@
-/** What fake-gcs-server does not show. test/acceptance/cloud-stores.test.ts runs the store contract against it. */
+/** What fake-gcs-server does not show. test/acceptance/store/cloud-stores.test.ts runs the store contract against it. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, hash, randomBytes, verify } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { describe, type TestContext, test } from 'node:test';
-import { withEnv } from '../../../test/with-env.ts';
+import { withEnv } from '../../../test/tools/with-env.ts';
 import { GCS_METADATA_ENV, GCS_NODE_IDENTITY_ENV } from '../../core/store/gcs.ts';
 import { type Answer, type Seen, scripted } from '../http-store/server.fixture.ts';
 import { federatedTokens, gcsTokens } from './credentials.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
-import { fakeClock } from '../../../test/fakes/fake-clock.ts';
-import { startFakeKube } from '../../../test/fakes/fake-kube.ts';
+import { fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
+import { startFakeKube } from '../../../test/tools/fakes/fake-kube.ts';
 import { KubeError, resources } from '../../ports/kube.ts';
 import { createEventRecorder } from './events.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { afterEach, describe, test } from 'node:test';
-import { type FakeClock, fakeClock } from '../../../test/fakes/fake-clock.ts';
-import { type FakeKube, startFakeKube } from '../../../test/fakes/fake-kube.ts';
+import { type FakeClock, fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
+import { type FakeKube, startFakeKube } from '../../../test/tools/fakes/fake-kube.ts';
 import { type Kube, KubeError, resources } from '../../ports/kube.ts';
 import { contendForLease, type LeaderLease, type LeaseIncident } from './leader-lease.ts';
 

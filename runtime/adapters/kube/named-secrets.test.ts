@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { fakeClock } from '../../../test/fakes/fake-clock.ts';
-import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
-import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
+import { fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
+import { kubeInProcess } from '../../../test/tools/fakes/fake-kube-in-process.ts';
+import { fakeKubeStore } from '../../../test/tools/fakes/fake-kube-store.ts';
 import { sleep } from '../../ports/clock.ts';
 import { type Kube, KubeError, resources } from '../../ports/kube.ts';
 import { createNamedSecrets } from './named-secrets.ts';

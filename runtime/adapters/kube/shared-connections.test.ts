@@ -5,8 +5,8 @@ import { createServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import type { Server } from 'node:tls';
-import { createCa, serverIdentity } from '../../../test/e2e/own-secrets.ts';
-import { accessInPod } from '../../../test/fakes/service-account.ts';
+import { createCa, serverIdentity } from '../../../test/e2e/support/own-secrets.ts';
+import { accessInPod } from '../../../test/tools/fakes/service-account.ts';
 import { type Kube, KubeError, resources, type WatchEvent } from '../../ports/kube.ts';
 import { createKube } from './kube-client.ts';
 

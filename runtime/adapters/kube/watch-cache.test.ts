@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
 import type { ConfigMap } from 'kubernetes-types/core/v1.js';
-import { type FakeClock, fakeClock } from '../../../test/fakes/fake-clock.ts';
-import { type FakeKube, startFakeKube } from '../../../test/fakes/fake-kube.ts';
+import { type FakeClock, fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
+import { type FakeKube, startFakeKube } from '../../../test/tools/fakes/fake-kube.ts';
 import { type Kube, KubeError, resources, type Stored, type WatchEvent } from '../../ports/kube.ts';
 import { startWatchCache, type WatchCache, type WatchCacheOptions } from './watch-cache.ts';
 import type { WatchIncident } from './watch-loop.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
-import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
+import { kubeInProcess } from '../../../test/tools/fakes/fake-kube-in-process.ts';
+import { fakeKubeStore } from '../../../test/tools/fakes/fake-kube-store.ts';
 import { type Kube, KubeError, resources } from '../../ports/kube.ts';
 import { startWatchCache } from './watch-cache.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { formatTrace, type OtlpReceiver, startOtlpReceiver } from '../../../test/otlp/receiver.ts';
+import { formatTrace, type OtlpReceiver, startOtlpReceiver } from '../../../test/tools/otlp/receiver.ts';
 import type { OtlpSettings } from './otlp-tracing.ts';
 import { isTracingEnabled, tracingFromEnv } from './tracing-from-env.ts';
 

@@ -1,5 +1,5 @@
 /**
- * How etcd lays out its data in bbolt. This is not a public API, so test/contract/archive-restore.test.ts checks it
+ * How etcd lays out its data in bbolt. This is not a public API, so test/contract/archiver/archive-restore.test.ts checks it
  * against every version in {@link TESTED_MINORS}.
  */
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFile, rm, truncate } from 'node:fs/promises';
 import { describe, test } from 'node:test';
-import { fc } from '../../../test/property.ts';
+import { fc } from '../../../test/tools/property.ts';
 import { at, iso, keysAt, mark, openArchiveFixture, randomKeys, revisionRecord } from './archive.fixture.ts';
 import { leaseEntry, rowKey } from './etcd-schema.ts';
 import { waitUntilClosed } from './fetch-archive.ts';

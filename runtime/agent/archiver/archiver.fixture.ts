@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ArchiveTarget } from '../../../api/backup/archive.ts';
-import { fakeClock } from '../../../test/fakes/fake-clock.ts';
+import { fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
 import { parseKeys, type SnapshotKeys } from '../../adapters/encryption-keys.ts';
 import type { ArchiverReport } from '../../core/store/archive.ts';
 import { EtcdError, type EtcdMemberStatus } from '../../ports/etcd.ts';

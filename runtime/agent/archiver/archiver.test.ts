@@ -1,4 +1,4 @@
-/** The archiver's work on the store. test/contract/archiver.test.ts covers its work with etcd. */
+/** The archiver's work on the store. test/contract/archiver/archiver.test.ts covers its work with etcd. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { rm, truncate } from 'node:fs/promises';

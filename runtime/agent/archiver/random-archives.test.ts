@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ArchiveTarget, ArchiveWindow } from '../../../api/backup/archive.ts';
-import { fc } from '../../../test/property.ts';
+import { fc } from '../../../test/tools/property.ts';
 import { KeyUnusable } from '../../adapters/encryption-keys.ts';
 import { formatTime } from '../../core/archive/windows.ts';
 import { combineReports } from '../../core/lineage/two-stores.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
-import { fc } from '../../../test/property.ts';
+import { fc } from '../../../test/tools/property.ts';
 import { parseSnapshotKey, type SnapshotKey, type SnapshotKeys } from '../../adapters/encryption-keys.ts';
 import { decryptStream, encryptStream, KeyMissing, NotSealed, SealBroken } from './encryption.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
-import { fc } from '../../../test/property.ts';
+import { fc } from '../../../test/tools/property.ts';
 import { DatabaseDamaged, verifyDatabaseStream } from './verified-database.ts';
 
 const withDigest = (database: Uint8Array): Buffer =>

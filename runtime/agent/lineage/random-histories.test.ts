@@ -1,7 +1,7 @@
 /** The invariant of all restores, over random lives of a cluster. `npm run soak -- properties` tries other seeds. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fc } from '../../../test/property.ts';
+import { fc } from '../../../test/tools/property.ts';
 import { StoreError } from '../../ports/snapshot-store.ts';
 import { Unrestorable } from '../restore/unrestorable.ts';
 import { type Cluster, type Destination, openDestination, type Row, revisionOf } from './histories.fixture.ts';

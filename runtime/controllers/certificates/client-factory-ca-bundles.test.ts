@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { IN_USE_TYPE } from '../../../api/names.ts';
-import { createCa, serverIdentity, tlsSecret } from '../../../test/e2e/own-secrets.ts';
+import { createCa, serverIdentity, tlsSecret } from '../../../test/e2e/support/own-secrets.ts';
 import { readTlsSecret } from '../../adapters/tls-secret.ts';
 import { type EtcdClients, type EtcdEndpoint, EtcdError } from '../../ports/etcd.ts';
 import type { NamedSecrets, SecretView } from '../../ports/secrets.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { IN_USE_TYPE } from '../../../api/names.ts';
-import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
-import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
+import { kubeInProcess } from '../../../test/tools/fakes/fake-kube-in-process.ts';
+import { fakeKubeStore } from '../../../test/tools/fakes/fake-kube-store.ts';
 import { createNamedSecrets } from '../../adapters/kube/named-secrets.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { isKubeError, resources } from '../../ports/kube.ts';

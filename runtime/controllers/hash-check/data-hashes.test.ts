@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { createFakeEtcd, type FakeEtcd } from '../../../test/fakes/fake-etcd.ts';
+import { createFakeEtcd, type FakeEtcd } from '../../../test/tools/fakes/fake-etcd.ts';
 import { known } from '../../core/cluster/fact.ts';
 import type { ObservedPod } from '../../core/cluster/observed.ts';
 import { createDataHashProbe } from './data-hashes.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import { known } from '../../core/cluster/fact.ts';
 import type { HashVerdict, Observed } from '../../core/cluster/observed.ts';
 import type { EtcdHashKv, EtcdMemberStatus, EtcdMetrics } from '../../ports/etcd.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { plan } from '../../core/plan.ts';
 import type { EtcdHashKv } from '../../ports/etcd.ts';

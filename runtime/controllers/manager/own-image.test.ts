@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { fakeClock } from '../../../test/fakes/fake-clock.ts';
+import { fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
 import type { Kube } from '../../ports/kube.ts';
 import { KubeError } from '../../ports/kube.ts';
 import { readOwnImage } from './own-image.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { fakeClock } from '../../../test/fakes/fake-clock.ts';
+import { fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
 import { createWorkQueue, type WorkOutcome } from './work-queue.ts';
 
 /** Creates a queue whose reconciles are finished manually by the test. */

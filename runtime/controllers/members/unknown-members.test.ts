@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
-import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
-import { fakeKubeStore, type Obj } from '../../../test/fakes/fake-kube-store.ts';
+import { kubeInProcess } from '../../../test/tools/fakes/fake-kube-in-process.ts';
+import { fakeKubeStore, type Obj } from '../../../test/tools/fakes/fake-kube-store.ts';
 import { known, unknown } from '../../core/cluster/fact.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { EtcdError, type EtcdErrorReason } from '../../ports/etcd.ts';

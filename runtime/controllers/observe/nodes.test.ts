@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Node, NodeSelectorTerm, PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
-import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
-import { fakeKubeStore, type Obj } from '../../../test/fakes/fake-kube-store.ts';
+import { kubeInProcess } from '../../../test/tools/fakes/fake-kube-in-process.ts';
+import { fakeKubeStore, type Obj } from '../../../test/tools/fakes/fake-kube-store.ts';
 import type { ObservedNode } from '../../core/cluster/observed.ts';
 import { placementConflict } from '../../core/pods/scheduling.ts';
 import { KubeError, resources, type Stored } from '../../ports/kube.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { Node, PodSpec } from 'kubernetes-types/core/v1.js';
-import { fakeClock } from '../../../test/fakes/fake-clock.ts';
+import { fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
 import { createObjectStore } from '../../adapters/kube/object-store.ts';
 import { TOPOLOGY_KEYS } from '../../core/placement/domains.ts';
 import { trimNode } from './nodes.ts';

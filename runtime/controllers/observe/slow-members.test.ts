@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { CONTAINER, LABELS } from '../../../api/names.ts';
-import { fakeClock } from '../../../test/fakes/fake-clock.ts';
+import { fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
 import { sleep } from '../../ports/clock.ts';
 import { type EtcdCall, EtcdError, type EtcdErrorReason, type EtcdMemberClient } from '../../ports/etcd.ts';
 import type { Stored } from '../../ports/kube.ts';

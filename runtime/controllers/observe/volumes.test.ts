@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fakeClock } from '../../../test/fakes/fake-clock.ts';
+import { fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
 import type { Kube } from '../../ports/kube.ts';
 import { fetchProvisioningWarning } from './volumes.ts';
 

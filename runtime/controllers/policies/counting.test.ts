@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
 import type { EtcdClusterPolicy } from '../../../api/generated/etcdcluster.gen.ts';
-import { directCache } from '../../../test/controllers/direct-cache.ts';
-import { fakeClock } from '../../../test/fakes/fake-clock.ts';
-import { startFakeKube } from '../../../test/fakes/fake-kube.ts';
+import { directCache } from '../../../test/simulated/support/direct-cache.ts';
+import { fakeClock } from '../../../test/tools/fakes/fake-clock.ts';
+import { startFakeKube } from '../../../test/tools/fakes/fake-kube.ts';
 import { resources } from '../../ports/kube.ts';
 import { createMetrics } from '../manager/metrics.ts';
 import { runPolicyCounter } from './counting.ts';

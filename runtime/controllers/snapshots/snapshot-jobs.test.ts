@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Job } from 'kubernetes-types/batch/v1.js';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { kubeInProcess } from '../../../test/fakes/fake-kube-in-process.ts';
-import { fakeKubeStore } from '../../../test/fakes/fake-kube-store.ts';
+import { kubeInProcess } from '../../../test/tools/fakes/fake-kube-in-process.ts';
+import { fakeKubeStore } from '../../../test/tools/fakes/fake-kube-store.ts';
 import { type KubeObject, resources, type Stored } from '../../ports/kube.ts';
 import { getOwnedJob, listJobPods, type SnapshotContext } from './snapshot-jobs.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { fc } from '../../../test/property.ts';
+import { fc } from '../../../test/tools/property.ts';
 import type { ArchiveObject, Base, Segment } from './layout.ts';
 import { findBaseCause, planPacks, selectExpired, TARGET_SEGMENT_BYTES } from './maintenance.ts';
 import { condense, findChain, findHead, findMissing, findWindows, toArchiveWindow } from './windows.ts';

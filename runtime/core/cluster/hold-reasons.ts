@@ -1,5 +1,5 @@
 /**
- * The reasons that a hold can have. Each has a case in test/controllers/holds, which deletes all Pods during the hold.
+ * The reasons that a hold can have. Each has a case in test/simulated/pods/holds, which deletes all Pods during the hold.
  */
 
 import type { ReasonWith } from '../../../api/reason-traits.ts';

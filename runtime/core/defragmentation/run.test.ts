@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import type { Observed } from '../cluster/observed.ts';
 import { classify, type Listed } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { restoring } from '../restore/restoring.fixture.ts';
 import { defragment } from './run.ts';
 
-// All other decisions are covered by test/scenarios/defragmentation.txt.
+// All other decisions are covered by test/simulated/scenarios/defragmentation.txt.
 it('a defragmentation waits while a restore prepares data that will replace these databases', () => {
   const observed = parseObserved(
     [

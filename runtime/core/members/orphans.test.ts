@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import { known, unknown } from '../cluster/fact.ts';
 import type { ObservedUnknownMember } from '../cluster/observed.ts';
 import { type ClusterState, classify } from '../cluster/state.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { fc } from '../../../test/property.ts';
+import { fc } from '../../../test/tools/property.ts';
 import type { ClusterState, Slot } from '../cluster/state.ts';
 import { canSpread, criticalDomains, locate, TOPOLOGY_KEYS } from './domains.ts';
 import { placementRank } from './rank.ts';

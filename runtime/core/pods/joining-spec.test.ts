@@ -4,7 +4,7 @@ import type { PodSpec } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import { LABELS } from '../../../api/names.ts';
 import { matchesSelector } from '../../../api/selectors.ts';
-import { DEFAULT_SHAPE, memberSpec, parseObserved } from '../../../test/scenarios/notation.ts';
+import { DEFAULT_SHAPE, memberSpec, parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import { classify } from '../cluster/state.ts';
 import type { Surge } from '../cluster/surge.ts';
 import { joiningSpec } from './joining-spec.ts';

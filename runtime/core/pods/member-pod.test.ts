@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
-import { DEFAULT_SHAPE, memberSpec } from '../../../test/scenarios/notation.ts';
+import { DEFAULT_SHAPE, memberSpec } from '../../../test/simulated/scenarios/notation.ts';
 import { controlledBy, type Incarnation, incarnationRefs, memberPod, memberVolume } from './member-pod.ts';
 
 const spec = memberSpec(DEFAULT_SHAPE);

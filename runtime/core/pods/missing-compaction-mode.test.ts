@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdMemberOptions, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { restartRelevantSpec } from '../../../api/restart-part.ts';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import { plan } from '../plan.ts';
 
 const MODE = /^auto-compaction-mode: "periodic"\n/m;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import { known } from '../cluster/fact.ts';
 import type { Observed, ObservedPod } from '../cluster/observed.ts';
 import { type ClusterState, classify, isBootstrapped } from '../cluster/state.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseObserved, START } from '../../../test/scenarios/notation.ts';
+import { parseObserved, START } from '../../../test/simulated/scenarios/notation.ts';
 import type { History } from '../cluster/history.ts';
 import type { Observed } from '../cluster/observed.ts';
 import { classify, isListed } from '../cluster/state.ts';

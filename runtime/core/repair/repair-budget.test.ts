@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseObserved, START } from '../../../test/scenarios/notation.ts';
+import { parseObserved, START } from '../../../test/simulated/scenarios/notation.ts';
 import { type ClusterState, classify, type Slot } from '../cluster/state.ts';
 import { plan } from '../plan.ts';
 import { quorumStatus } from '../report/report.ts';

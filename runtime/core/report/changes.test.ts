@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { type Decision, plan } from '../plan.ts';
 import { changeStartedBy, recordedChange, recordedOutcome } from './changes.ts';

@@ -1,7 +1,7 @@
 /** The states that a DNS cache of 30 s causes, none of which is a failure. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseObserved, START } from '../../../test/scenarios/notation.ts';
+import { parseObserved, START } from '../../../test/simulated/scenarios/notation.ts';
 import { plan } from '../plan.ts';
 import { quorumStatus } from './report.ts';
 

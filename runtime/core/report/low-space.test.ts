@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { databaseLimitOfVolume, quotaForVolume } from '../../../api/default-quota.ts';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import { classify } from '../cluster/state.ts';
 import { memberReport } from './member-report.ts';
 

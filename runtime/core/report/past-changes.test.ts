@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import type { Step } from '../cluster/steps.ts';
 import { plan } from '../plan.ts';
 import { withPastChange } from './past-changes.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EtcdSnapshot } from '../../../api/generated/etcdsnapshot.gen.ts';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import { classify, isUnbootstrapped } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
 import { findClusterBlocker, resolveSource } from './restores.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { runCommand } from '../../../test/scenarios/runner.ts';
-import { observe, reconcile } from '../../../test/scenarios/simulate.ts';
-import { emptySimulation } from '../../../test/scenarios/simulation.ts';
+import { runCommand } from '../../../test/simulated/scenarios/runner.ts';
+import { observe, reconcile } from '../../../test/simulated/scenarios/simulate.ts';
+import { emptySimulation } from '../../../test/simulated/scenarios/simulation.ts';
 import type { ObservedQuorum } from '../cluster/observed.ts';
 import type { Step } from '../cluster/steps.ts';
 import { beforeUpdate, chooseCanaries } from './canary.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { ResourceRequirements } from 'kubernetes-types/core/v1.js';
-import { parseObserved, START } from '../../../test/scenarios/notation.ts';
+import { parseObserved, START } from '../../../test/simulated/scenarios/notation.ts';
 import type { ObservedPod, ObservedResources } from '../cluster/observed.ts';
 import { plan } from '../plan.ts';
 import { resizeInPlace } from './resize.ts';

@@ -5,7 +5,7 @@ import type { Container, PodSpec } from 'kubernetes-types/core/v1.js';
 import type { EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import type { ServedSettings } from '../../../api/served-settings.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { DEFAULT_SHAPE, memberSpec, parseObserved, START } from '../../../test/scenarios/notation.ts';
+import { DEFAULT_SHAPE, memberSpec, parseObserved, START } from '../../../test/simulated/scenarios/notation.ts';
 import type { EtcdMemberStatus as EtcdStatus } from '../../ports/etcd.ts';
 import { known } from '../cluster/fact.ts';
 import type {

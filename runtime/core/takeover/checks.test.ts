@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { buildEtcdStatus, parseObserved } from '../../../test/scenarios/notation.ts';
+import { buildEtcdStatus, parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import type { EtcdMember, EtcdMemberStatus } from '../../ports/etcd.ts';
 import { known, unknown } from '../cluster/fact.ts';
 import type { Observed, ObservedAuth, ObservedOldMember, ObservedOldPeer } from '../cluster/observed.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { parseObserved } from '../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
 import type { Observed, ObservedQuorum } from '../cluster/observed.ts';
 import { classify, isListed } from '../cluster/state.ts';
 import { growStorage } from './growth.ts';

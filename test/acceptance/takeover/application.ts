@@ -8,10 +8,10 @@ import { addressURL, PORTS } from '../../../api/names.ts';
 import { EtcdChannel } from '../../../runtime/adapters/etcd/channel.ts';
 import { createMemberClient } from '../../../runtime/adapters/etcd/member-client.ts';
 import type { EtcdEndpoint, EtcdMemberClient } from '../../../runtime/ports/etcd.ts';
-import { watchReadyEndpoints } from '../../e2e/client.ts';
-import { eventually, notYet } from '../../e2e/eventually.ts';
-import type { TestNamespace } from '../../e2e/namespace.ts';
-import { type SecureWriteStats, secureTraffic, type Transport } from '../../e2e/secure-traffic.ts';
+import { watchReadyEndpoints } from '../../e2e/support/client.ts';
+import { eventually, notYet } from '../../e2e/support/eventually.ts';
+import type { TestNamespace } from '../../e2e/support/namespace.ts';
+import { type SecureWriteStats, secureTraffic, type Transport } from '../../e2e/support/secure-traffic.ts';
 
 const MEGABYTES = Number(process.env.ETCD_OPERATOR_TAKEOVER_MB ?? 10);
 const KEYS = Math.max(450, MEGABYTES * 4);

@@ -5,10 +5,10 @@ import { once } from 'node:events';
 import { PORTS } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import { run } from '../../../scripts/lib/command.ts';
-import { bridge, hostAddress } from '../../cluster/layout.ts';
-import { EtcdWorkbench, etcdBinary } from '../../contract/etcd-process.ts';
-import { allKinds, type TestNamespace } from '../../e2e/namespace.ts';
-import { serverIdentity } from '../../e2e/own-secrets.ts';
+import { EtcdWorkbench, etcdBinary } from '../../contract/support/etcd-process.ts';
+import { allKinds, type TestNamespace } from '../../e2e/support/namespace.ts';
+import { serverIdentity } from '../../e2e/support/own-secrets.ts';
+import { bridge, hostAddress } from '../../tools/cluster/layout.ts';
 import { ca } from './old-clusters.ts';
 
 /** A Service without a selector, and its EndpointSlice. */

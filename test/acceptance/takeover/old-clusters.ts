@@ -5,10 +5,10 @@
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdTls } from '../../../runtime/ports/etcd.ts';
-import { OLDER_VERSION } from '../../e2e/etcd-cluster.ts';
-import { eventually } from '../../e2e/eventually.ts';
-import type { TestNamespace } from '../../e2e/namespace.ts';
-import { type OldClusterOptions, oldCluster } from '../../e2e/old-cluster.ts';
+import { OLDER_VERSION } from '../../e2e/support/etcd-cluster.ts';
+import { eventually } from '../../e2e/support/eventually.ts';
+import type { TestNamespace } from '../../e2e/support/namespace.ts';
+import { type OldClusterOptions, oldCluster } from '../../e2e/support/old-cluster.ts';
 import {
   clientIdentity,
   createCa,
@@ -16,7 +16,7 @@ import {
   serverIdentity,
   serverNames,
   tlsSecret,
-} from '../../e2e/own-secrets.ts';
+} from '../../e2e/support/own-secrets.ts';
 
 export const HEADLESS = 'mydb-headless';
 /** A short log forces new members to catch up from a Raft snapshot, for which the old leader has to connect to them. */

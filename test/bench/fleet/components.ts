@@ -7,7 +7,7 @@ import type { Container } from 'kubernetes-types/core/v1.js';
 import { binaryPath, builds } from '../../../scripts/lib/builds.ts';
 import { toStderr } from '../../../scripts/lib/progress.ts';
 import type * as bundling from '../../../scripts/release/bundle.ts';
-import { findDaemon, startDaemon, stopDaemon } from '../../cluster/processes.ts';
+import { findDaemon, startDaemon, stopDaemon } from '../../tools/cluster/processes.ts';
 import { type Installation, writeFiles } from './install.ts';
 import { type Component, FLEET_PORTS, fetchLocal, fleetDaemon } from './layout.ts';
 import { requirePid, waitForCount, waitForStart } from './wait.ts';

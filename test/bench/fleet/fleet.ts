@@ -7,8 +7,8 @@ import { builds, ensureBuilds, ensureEtcd } from '../../../scripts/lib/builds.ts
 import { toStderr } from '../../../scripts/lib/progress.ts';
 import { versions } from '../../../scripts/lib/versions.ts';
 import { root } from '../../../scripts/release/bundle.ts';
-import { checkOutRelease } from '../../acceptance/releases.ts';
-import { findDaemon, startDaemon, stopDaemon } from '../../cluster/processes.ts';
+import { checkOutRelease } from '../../acceptance/support/releases.ts';
+import { findDaemon, startDaemon, stopDaemon } from '../../tools/cluster/processes.ts';
 import type { Measurement } from '../function.ts';
 import { printMeasurement } from '../print.ts';
 import { type Comparison, compareInTurns } from '../turns.ts';

@@ -14,7 +14,7 @@ import {
   runtimeName,
   systemNamespace,
 } from '../../../scripts/release/names.ts';
-import { type Manifest, parseManifests } from '../../cluster/manifests.ts';
+import { type Manifest, parseManifests } from '../../tools/cluster/manifests.ts';
 import { FLEET_PORTS, kubeconfigPath } from './layout.ts';
 
 const CROSSPLANE_NAMESPACE = 'crossplane-system';

@@ -1,7 +1,7 @@
 /** The processes, files and ports of a fleet. The ports are fixed, because each fleet has its own network namespace. */
 import { readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Daemon } from '../../cluster/processes.ts';
+import type { Daemon } from '../../tools/cluster/processes.ts';
 
 export const COMPONENTS = ['runtime', 'function', 'crossplane'] as const;
 export type Component = (typeof COMPONENTS)[number];

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { toStderr } from '../../../scripts/lib/progress.ts';
-import { type Daemon, findDaemon, logTail } from '../../cluster/processes.ts';
+import { type Daemon, findDaemon, logTail } from '../../tools/cluster/processes.ts';
 
 const TIMEOUT_MS = 30 * 60_000;
 const PROGRESS_MS = 30_000;

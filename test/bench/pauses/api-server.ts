@@ -1,9 +1,9 @@
 /** A real kube-apiserver that stores its objects in the cluster under test. */
 import { PORTS } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import { connectToGuest, deployApiServer } from '../../acceptance/applications/workloads.ts';
-import { eventually, notYet } from '../../e2e/eventually.ts';
-import { allKinds, type TestNamespace } from '../../e2e/namespace.ts';
+import { connectToGuest, deployApiServer } from '../../acceptance/combined/applications/workloads.ts';
+import { eventually, notYet } from '../../e2e/support/eventually.ts';
+import { allKinds, type TestNamespace } from '../../e2e/support/namespace.ts';
 
 const CONFIG_MAPS = '/api/v1/namespaces/kube-system/configmaps';
 

@@ -4,7 +4,7 @@ import { addressURL, PORTS } from '../../../api/names.ts';
 import { createWatchClient } from '../../../runtime/adapters/etcd/watch-client.ts';
 import type { EtcdTls } from '../../../runtime/ports/etcd.ts';
 import type { EtcdWatchClient } from '../../../runtime/ports/etcd-watch.ts';
-import type { ReadyEndpoints } from '../../e2e/client.ts';
+import type { ReadyEndpoints } from '../../e2e/support/client.ts';
 
 const WRITE_EVERY_MS = 20;
 /** After this long, the impatient client retries on a new connection. */

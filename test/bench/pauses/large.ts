@@ -2,15 +2,16 @@
  * Measures how long each kind of work takes with a large database on disk, ending with a rebuild after the namespace is
  * lost. Needs the local cluster. ETCD_OPERATOR_BENCH_MB, _REPLICAS and _OPERATIONS select other cases.
  */
-import { s3 } from '../../cluster/addons.ts';
-import { ensureBucket } from '../../e2e/bucket.ts';
-import { watchReadyEndpoints } from '../../e2e/client.ts';
-import { loseNamespace } from '../../e2e/disaster.ts';
-import { getCluster } from '../../e2e/etcd-cluster.ts';
-import { eventually, notYet } from '../../e2e/eventually.ts';
-import { issuers } from '../../e2e/issuers.ts';
-import { allKinds, type TestNamespace } from '../../e2e/namespace.ts';
-import { readClientTls } from '../../e2e/secure-traffic.ts';
+
+import { ensureBucket } from '../../e2e/support/bucket.ts';
+import { watchReadyEndpoints } from '../../e2e/support/client.ts';
+import { loseNamespace } from '../../e2e/support/disaster.ts';
+import { getCluster } from '../../e2e/support/etcd-cluster.ts';
+import { eventually, notYet } from '../../e2e/support/eventually.ts';
+import { issuers } from '../../e2e/support/issuers.ts';
+import { allKinds, type TestNamespace } from '../../e2e/support/namespace.ts';
+import { readClientTls } from '../../e2e/support/secure-traffic.ts';
+import { s3 } from '../../tools/cluster/addons.ts';
 import { inPlace } from '../cluster.ts';
 import type { Measurement } from '../function.ts';
 import { dial } from './clients.ts';

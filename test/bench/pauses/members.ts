@@ -6,8 +6,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { get } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { PORTS } from '../../../api/names.ts';
-import { eventually, notYet } from '../../e2e/eventually.ts';
-import { processOf } from '../../e2e/volume.ts';
+import { eventually, notYet } from '../../e2e/support/eventually.ts';
+import { processOf } from '../../e2e/support/volume.ts';
 import { type Clients, dial } from './clients.ts';
 import type { Members } from './subjects.ts';
 

@@ -6,9 +6,9 @@
 import { mkdtempDisposable, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { clientServiceName, peerServiceName } from '../../../api/names.ts';
-import { stateDirectory } from '../../cluster/layout.ts';
-import { watchReadyEndpoints } from '../../e2e/client.ts';
-import type { TestNamespace } from '../../e2e/namespace.ts';
+import { watchReadyEndpoints } from '../../e2e/support/client.ts';
+import type { TestNamespace } from '../../e2e/support/namespace.ts';
+import { stateDirectory } from '../../tools/cluster/layout.ts';
 import { inPlace, median } from '../cluster.ts';
 import type { Measurement } from '../function.ts';
 import { startApiServer } from './api-server.ts';

@@ -7,8 +7,8 @@ import type { EtcdTls } from '../../../runtime/ports/etcd.ts';
 import type { EtcdWatchClient } from '../../../runtime/ports/etcd-watch.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import { secretBytes } from '../../../runtime/ports/secrets.ts';
-import { archiverReport, waitUntilArchived } from '../../e2e/archive.ts';
-import { ensureBucket } from '../../e2e/bucket.ts';
+import { archiverReport, waitUntilArchived } from '../../e2e/support/archive.ts';
+import { ensureBucket } from '../../e2e/support/bucket.ts';
 import {
   edit,
   etcdCluster,
@@ -18,14 +18,14 @@ import {
   ready,
   uidsOf,
   VERSION,
-} from '../../e2e/etcd-cluster.ts';
-import { eventually, notYet } from '../../e2e/eventually.ts';
-import { issuers } from '../../e2e/issuers.ts';
-import { allKinds, type TestNamespace } from '../../e2e/namespace.ts';
-import { oldCluster } from '../../e2e/old-cluster.ts';
-import { readClientTls } from '../../e2e/secure-traffic.ts';
-import { slowDownDisk } from '../../e2e/slow-disk.ts';
-import { takeSnapshot } from '../../e2e/snapshots.ts';
+} from '../../e2e/support/etcd-cluster.ts';
+import { eventually, notYet } from '../../e2e/support/eventually.ts';
+import { issuers } from '../../e2e/support/issuers.ts';
+import { allKinds, type TestNamespace } from '../../e2e/support/namespace.ts';
+import { oldCluster } from '../../e2e/support/old-cluster.ts';
+import { readClientTls } from '../../e2e/support/secure-traffic.ts';
+import { slowDownDisk } from '../../e2e/support/slow-disk.ts';
+import { takeSnapshot } from '../../e2e/support/snapshots.ts';
 
 export const NAME = 'demo';
 export const SLOW = { deadlineMs: 1_800_000, everyMs: 500 };

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { certificateSecretName, LABELS } from '../../../api/names.ts';
-import { addonWorkloads, applyAddon, waitForWorkloads } from '../../cluster/addons.ts';
-import { adminKubectl } from '../../cluster/manifests.ts';
-import { condition, etcdCluster, getCluster, membersOf, podsOf, ready, uidsOf } from '../etcd-cluster.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { issuedBy, issuers } from '../issuers.ts';
-import { allKinds, connected, inNamespace, type TestNamespace } from '../namespace.ts';
-import { readClientTls, secretFingerprint, secureTraffic } from '../secure-traffic.ts';
+import { addonWorkloads, applyAddon, waitForWorkloads } from '../../tools/cluster/addons.ts';
+import { adminKubectl } from '../../tools/cluster/manifests.ts';
+import { condition, etcdCluster, getCluster, membersOf, podsOf, ready, uidsOf } from '../support/etcd-cluster.ts';
+import { eventually, notYet } from '../support/eventually.ts';
+import { issuedBy, issuers } from '../support/issuers.ts';
+import { allKinds, connected, inNamespace, type TestNamespace } from '../support/namespace.ts';
+import { readClientTls, secretFingerprint, secureTraffic } from '../support/secure-traffic.ts';
 
 const { cluster } = await connected();
 const CERT_MANAGER = 'cert-manager';

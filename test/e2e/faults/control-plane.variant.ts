@@ -5,12 +5,20 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { functionName } from '../../../scripts/release/names.ts';
-import { waitForAdmission } from '../../cluster/admission.ts';
-import { assertNoOutage, writer } from '../client.ts';
-import { conditionOf, etcdCluster, getCluster, getQuorum, podOf, ready, readyEndpointPods } from '../etcd-cluster.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { assertSingleCluster, leaderAndFollower } from '../identity.ts';
-import { connected, inNamespace, onSameCluster, type TestNamespace } from '../namespace.ts';
+import { waitForAdmission } from '../../tools/cluster/admission.ts';
+import { assertNoOutage, writer } from '../support/client.ts';
+import {
+  conditionOf,
+  etcdCluster,
+  getCluster,
+  getQuorum,
+  podOf,
+  ready,
+  readyEndpointPods,
+} from '../support/etcd-cluster.ts';
+import { eventually, notYet } from '../support/eventually.ts';
+import { assertSingleCluster, leaderAndFollower } from '../support/identity.ts';
+import { connected, inNamespace, onSameCluster, type TestNamespace } from '../support/namespace.ts';
 
 const { cluster } = await connected();
 const SYSTEM = 'crossplane-system';

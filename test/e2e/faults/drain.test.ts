@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import type { Node } from 'kubernetes-types/core/v1.js';
 import { EVICTION_ANNOTATIONS } from '../../../api/names.ts';
 import { type Resource, resources } from '../../../runtime/ports/kube.ts';
-import { assertNoOutage, writer } from '../client.ts';
-import { clusterSelector, condition, etcdCluster, getCluster, podOf, podsOf, ready } from '../etcd-cluster.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { assertSingleCluster, callGateway } from '../identity.ts';
-import { inNamespace, type TestNamespace } from '../namespace.ts';
+import { assertNoOutage, writer } from '../support/client.ts';
+import { clusterSelector, condition, etcdCluster, getCluster, podOf, podsOf, ready } from '../support/etcd-cluster.ts';
+import { eventually, notYet } from '../support/eventually.ts';
+import { assertSingleCluster, callGateway } from '../support/identity.ts';
+import { inNamespace, type TestNamespace } from '../support/namespace.ts';
 
 const nodes = resources.nodes as Resource<Node>;
 

@@ -5,12 +5,12 @@ import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { functionName } from '../../../scripts/release/names.ts';
-import { type NodeName, nodeNames } from '../../cluster/layout.ts';
-import { whileCordoned } from '../cordon.ts';
-import { edit, etcdCluster, inMemory, ready } from '../etcd-cluster.ts';
-import { evacuateNode, waitForNode } from '../evacuate-node.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { connected, inNamespace } from '../namespace.ts';
+import { type NodeName, nodeNames } from '../../tools/cluster/layout.ts';
+import { whileCordoned } from '../support/cordon.ts';
+import { edit, etcdCluster, inMemory, ready } from '../support/etcd-cluster.ts';
+import { evacuateNode, waitForNode } from '../support/evacuate-node.ts';
+import { eventually, notYet } from '../support/eventually.ts';
+import { connected, inNamespace } from '../support/namespace.ts';
 
 const connection = await connected();
 const { cluster, kube } = connection;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { resources } from '../../../runtime/ports/kube.ts';
-import { assertNoOutage, writer } from '../client.ts';
+import { assertNoOutage, writer } from '../support/client.ts';
 import {
   condition,
   etcdCluster,
@@ -12,11 +12,11 @@ import {
   ready,
   readyEndpointPods,
   volumesOf,
-} from '../etcd-cluster.ts';
-import { evacuateNode, waitForNode } from '../evacuate-node.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { assertSingleCluster } from '../identity.ts';
-import { allKinds, connected, inNamespace, type TestNamespace } from '../namespace.ts';
+} from '../support/etcd-cluster.ts';
+import { evacuateNode, waitForNode } from '../support/evacuate-node.ts';
+import { eventually, notYet } from '../support/eventually.ts';
+import { assertSingleCluster } from '../support/identity.ts';
+import { allKinds, connected, inNamespace, type TestNamespace } from '../support/namespace.ts';
 
 const connection = await connected();
 const { cluster, kube } = connection;

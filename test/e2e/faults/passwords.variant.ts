@@ -21,11 +21,11 @@ import {
   ready,
   readyEndpointPods,
   uidsOf,
-} from '../etcd-cluster.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { connected, inNamespace, type TestNamespace } from '../namespace.ts';
-import { clientIdentity, createCa, serverIdentity, tlsSecret } from '../own-secrets.ts';
-import { fullRuntimeLog, withoutRuntime } from '../runtime.ts';
+} from '../support/etcd-cluster.ts';
+import { eventually, notYet } from '../support/eventually.ts';
+import { connected, inNamespace, type TestNamespace } from '../support/namespace.ts';
+import { clientIdentity, createCa, serverIdentity, tlsSecret } from '../support/own-secrets.ts';
+import { fullRuntimeLog, withoutRuntime } from '../support/runtime.ts';
 
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'needs direct access to the Pods';

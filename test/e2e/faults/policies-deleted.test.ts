@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { API_VERSION } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
-import { condition, etcdCluster, getCluster, podsOf, ready, uidsOf } from '../etcd-cluster.ts';
-import { inNamespace } from '../namespace.ts';
+import { condition, etcdCluster, getCluster, podsOf, ready, uidsOf } from '../support/etcd-cluster.ts';
+import { inNamespace } from '../support/namespace.ts';
 
 const baseline = join(import.meta.dirname, '../../../deploy/policy/baseline.yaml');
 

@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { BREAKER_TOKENS, resourceVersions, watchBreaker } from '../api-usage.ts';
-import { etcdCluster, inMemory, ready } from '../etcd-cluster.ts';
-import { assertSingleCluster } from '../identity.ts';
-import { connected, inNamespace } from '../namespace.ts';
-import { runtimeMetrics } from '../runtime.ts';
-import { variant } from '../variants.ts';
+import { variant } from '../../tools/variants.ts';
+import { BREAKER_TOKENS, resourceVersions, watchBreaker } from '../support/api-usage.ts';
+import { etcdCluster, inMemory, ready } from '../support/etcd-cluster.ts';
+import { assertSingleCluster } from '../support/identity.ts';
+import { connected, inNamespace } from '../support/namespace.ts';
+import { runtimeMetrics } from '../support/runtime.ts';
 
 const { cluster } = await connected();
 

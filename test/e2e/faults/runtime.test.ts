@@ -11,10 +11,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { nodeNames } from '../../cluster/layout.ts';
-import { formatTrace, startOtlpReceiver } from '../../otlp/receiver.ts';
-import { assertNoOutage, writer } from '../client.ts';
-import { whileCordoned } from '../cordon.ts';
+import { nodeNames } from '../../tools/cluster/layout.ts';
+import { formatTrace, startOtlpReceiver } from '../../tools/otlp/receiver.ts';
+import { variant } from '../../tools/variants.ts';
+import { assertNoOutage, writer } from '../support/client.ts';
+import { whileCordoned } from '../support/cordon.ts';
 import {
   etcdCluster,
   getCluster,
@@ -25,13 +26,18 @@ import {
   podsOf,
   ready,
   VERSION,
-} from '../etcd-cluster.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { assertSingleCluster, fetchMemberStatus, leaderAndFollower, reachable, watchMembership } from '../identity.ts';
-import { random, rounds } from '../kill-settings.ts';
-import { connected, inNamespace, type TestNamespace } from '../namespace.ts';
-import { type HostRuntime, hostRuntime, runtimeKubeconfig, withoutRuntime } from '../runtime.ts';
-import { variant } from '../variants.ts';
+} from '../support/etcd-cluster.ts';
+import { eventually, notYet } from '../support/eventually.ts';
+import {
+  assertSingleCluster,
+  fetchMemberStatus,
+  leaderAndFollower,
+  reachable,
+  watchMembership,
+} from '../support/identity.ts';
+import { random, rounds } from '../support/kill-settings.ts';
+import { connected, inNamespace, type TestNamespace } from '../support/namespace.ts';
+import { type HostRuntime, hostRuntime, runtimeKubeconfig, withoutRuntime } from '../support/runtime.ts';
 
 const { cluster } = await connected();
 const skip = cluster.local ? false : 'the controller needs direct access to the Pods';

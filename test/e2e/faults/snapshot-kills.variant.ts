@@ -15,14 +15,14 @@ import { fetchSnapshot } from '../../../runtime/agent/restore/fetch-snapshot.ts'
 import { readManifest } from '../../../runtime/agent/snapshot/take-snapshot.ts';
 import { snapshotJobName } from '../../../runtime/core/snapshots/snapshot-job.ts';
 import { keyOfManifest } from '../../../runtime/core/store/manifest.ts';
-import { put, read } from '../client.ts';
-import { type DedicatedStore, startDedicatedStore } from '../dedicated-store.ts';
-import { clusterSelector, etcdCluster, getQuorum, podOf, podsOf, ready, VERSION } from '../etcd-cluster.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { assertSingleCluster, reachable } from '../identity.ts';
-import { killPods } from '../kill-pods.ts';
-import { random, rounds } from '../kill-settings.ts';
-import { allKinds, connected, inNamespace, type TestNamespace } from '../namespace.ts';
+import { put, read } from '../support/client.ts';
+import { type DedicatedStore, startDedicatedStore } from '../support/dedicated-store.ts';
+import { clusterSelector, etcdCluster, getQuorum, podOf, podsOf, ready, VERSION } from '../support/etcd-cluster.ts';
+import { eventually, notYet } from '../support/eventually.ts';
+import { assertSingleCluster, reachable } from '../support/identity.ts';
+import { killPods } from '../support/kill-pods.ts';
+import { random, rounds } from '../support/kill-settings.ts';
+import { allKinds, connected, inNamespace, type TestNamespace } from '../support/namespace.ts';
 
 const { cluster } = await connected();
 /** A snapshot is stored within this time even on a busy machine, so the kills can hit any of its stages. */

@@ -10,16 +10,17 @@ import { after, before, describe, test } from 'node:test';
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS, LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import { run } from '../../../scripts/lib/command.ts';
-import { restrict, unrestrict } from '../../cluster/restricted/profile.ts';
+import { restrict, unrestrict } from '../../tools/cluster/restricted/profile.ts';
 import {
   poolAffinity,
   poolNodes,
   pullSecretName,
   restrictedNamespace,
   tolerations,
-} from '../../cluster/restricted/settings.ts';
-import { waitUntilArchived } from '../archive.ts';
-import { ensureBucket } from '../bucket.ts';
+} from '../../tools/cluster/restricted/settings.ts';
+import { withVariants } from '../../tools/variants.ts';
+import { waitUntilArchived } from '../support/archive.ts';
+import { ensureBucket } from '../support/bucket.ts';
 import {
   condition,
   edit,
@@ -30,13 +31,13 @@ import {
   podsOf,
   uidsOf,
   waitForCleanup,
-} from '../etcd-cluster.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { pluginEntry } from '../forecast.ts';
-import { recordHistory } from '../history.ts';
-import { reachable } from '../identity.ts';
-import { killPods } from '../kill-pods.ts';
-import { allKinds, connected, onSameCluster, useNamespace } from '../namespace.ts';
+} from '../support/etcd-cluster.ts';
+import { eventually, notYet } from '../support/eventually.ts';
+import { pluginEntry } from '../support/forecast.ts';
+import { recordHistory } from '../support/history.ts';
+import { reachable } from '../support/identity.ts';
+import { killPods } from '../support/kill-pods.ts';
+import { allKinds, connected, onSameCluster, useNamespace } from '../support/namespace.ts';
 import {
   authSpec,
   certificatesOf,
@@ -45,9 +46,8 @@ import {
   rootSecret,
   type SecuredCluster,
   securedCluster,
-} from '../secured-cluster.ts';
-import { restoreOf, takeSnapshot, waitForProof, waitForRestore } from '../snapshots.ts';
-import { withVariants } from '../variants.ts';
+} from '../support/secured-cluster.ts';
+import { restoreOf, takeSnapshot, waitForProof, waitForRestore } from '../support/snapshots.ts';
 import { checkRestrictions } from './restrictions.ts';
 
 const connection = await connected();

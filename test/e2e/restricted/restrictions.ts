@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.js';
 import { LABELS } from '../../../api/names.ts';
-import { s3 } from '../../cluster/addons.ts';
-import { dnsAddress, isIPv6 } from '../../cluster/layout.ts';
-import { operatorPods } from '../../cluster/restricted/operator.ts';
-import { compliantPod } from '../../cluster/restricted/profile.ts';
-import { idRange, poolNodes, sidecarName } from '../../cluster/restricted/settings.ts';
-import { eventually, notYet } from '../eventually.ts';
-import { allKinds, expectRejection, type TestNamespace } from '../namespace.ts';
+import { s3 } from '../../tools/cluster/addons.ts';
+import { dnsAddress, isIPv6 } from '../../tools/cluster/layout.ts';
+import { operatorPods } from '../../tools/cluster/restricted/operator.ts';
+import { compliantPod } from '../../tools/cluster/restricted/profile.ts';
+import { idRange, poolNodes, sidecarName } from '../../tools/cluster/restricted/settings.ts';
+import { eventually, notYet } from '../support/eventually.ts';
+import { allKinds, expectRejection, type TestNamespace } from '../support/namespace.ts';
 
 const SLOW_WAIT = { deadlineMs: 120_000 };
 

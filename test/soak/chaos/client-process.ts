@@ -8,8 +8,8 @@ import { parseMessageFields } from '../../../runtime/adapters/etcd/message-field
 import { createWatchClient } from '../../../runtime/adapters/etcd/watch-client.ts';
 import { EtcdError } from '../../../runtime/ports/etcd.ts';
 import type { WatchedRevision } from '../../../runtime/ports/etcd-watch.ts';
-import { nodeNames } from '../../cluster/layout.ts';
-import { randomFrom } from '../../random.ts';
+import { nodeNames } from '../../tools/cluster/layout.ts';
+import { randomFrom } from '../../tools/random.ts';
 import type { ClientSettings } from './clients.ts';
 import { compareAndSwap, endpointAt } from './connection.ts';
 import { append, now, readRecords } from './journal.ts';

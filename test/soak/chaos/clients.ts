@@ -5,8 +5,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { type NodeName, nodeNames } from '../../cluster/layout.ts';
-import { requireInit } from '../../cluster/node.ts';
+import { type NodeName, nodeNames } from '../../tools/cluster/layout.ts';
+import { requireInit } from '../../tools/cluster/node.ts';
 import type { Credentials } from './connection.ts';
 
 export type ClientSettings = {

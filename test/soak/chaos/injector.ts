@@ -1,7 +1,7 @@
 /** Performs scheduled actions concurrently, and reports what became of each. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { eventually, notYet } from '../../e2e/eventually.ts';
+import { eventually, notYet } from '../../e2e/support/eventually.ts';
 import type { Injection, Prepare } from './actions.ts';
 import { now } from './journal.ts';
 import type { ActionRecord } from './records.ts';

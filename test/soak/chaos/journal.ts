@@ -2,7 +2,7 @@
 import { appendFileSync, existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemNamespace } from '../../../scripts/release/names.ts';
-import { nodeNames } from '../../cluster/layout.ts';
+import { nodeNames } from '../../tools/cluster/layout.ts';
 import type {
   ActionRecord,
   MemberData,

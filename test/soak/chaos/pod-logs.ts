@@ -3,8 +3,8 @@ import { appendFileSync, closeSync, fstatSync, globSync, mkdirSync, openSync, re
 import { join } from 'node:path';
 import { type Kube, resources } from '../../../runtime/ports/kube.ts';
 import { systemNamespace } from '../../../scripts/release/names.ts';
-import { nodeDisks } from '../../cluster/layout.ts';
-import { recordHistory } from '../../e2e/history.ts';
+import { recordHistory } from '../../e2e/support/history.ts';
+import { nodeDisks } from '../../tools/cluster/layout.ts';
 import { append, now } from './journal.ts';
 
 /** Follows the logs on the nodes' disks. An open file stays readable after the kubelet has rotated or deleted it. */

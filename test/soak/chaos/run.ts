@@ -4,19 +4,19 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { builds, ensureBuilds } from '../../../scripts/lib/builds.ts';
 import { systemNamespace } from '../../../scripts/release/names.ts';
-import { connect, namedKubeconfig } from '../../cluster/cluster.ts';
-import { localFaults } from '../../cluster/faults.ts';
-import { installOperator } from '../../cluster/install.ts';
-import { nodeNames, provisioner } from '../../cluster/layout.ts';
-import { eventually, notYet } from '../../e2e/eventually.ts';
+import { eventually, notYet } from '../../e2e/support/eventually.ts';
 import {
   allKinds,
   createNamespace,
   dumpState,
   type TestNamespace,
   waitForNamespaceDeletion,
-} from '../../e2e/namespace.ts';
-import { root } from '../../runner/suites.ts';
+} from '../../e2e/support/namespace.ts';
+import { connect, namedKubeconfig } from '../../tools/cluster/cluster.ts';
+import { localFaults } from '../../tools/cluster/faults.ts';
+import { installOperator } from '../../tools/cluster/install.ts';
+import { nodeNames, provisioner } from '../../tools/cluster/layout.ts';
+import { root } from '../../tools/runner/suites.ts';
 import { CROSSPLANE_NAMESPACE, createActions, storageClassNames } from './actions.ts';
 import { analyzeDirectory } from './analyze.ts';
 import { startClients } from './clients.ts';

@@ -1,5 +1,5 @@
 /** Derives the cluster's configuration and the sequence of faults and changes from a seed. */
-import { randomFrom } from '../../random.ts';
+import { randomFrom } from '../../tools/random.ts';
 
 export const FAULTS = [
   'delete-pod',

@@ -3,10 +3,10 @@ import { randomBytes } from 'node:crypto';
 import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts';
 import type { EtcdSnapshotDestination } from '../../../api/generated/etcdsnapshot.gen.ts';
 import { clientServiceName } from '../../../api/names.ts';
-import { ensureBucket } from '../../e2e/bucket.ts';
-import { edit, etcdCluster, OLDER_VERSION, ready, VERSION } from '../../e2e/etcd-cluster.ts';
-import { allKinds, type TestNamespace } from '../../e2e/namespace.ts';
-import { oldCluster } from '../../e2e/old-cluster.ts';
+import { ensureBucket } from '../../e2e/support/bucket.ts';
+import { edit, etcdCluster, OLDER_VERSION, ready, VERSION } from '../../e2e/support/etcd-cluster.ts';
+import { allKinds, type TestNamespace } from '../../e2e/support/namespace.ts';
+import { oldCluster } from '../../e2e/support/old-cluster.ts';
 import {
   authSpec,
   certificatesOf,
@@ -14,8 +14,8 @@ import {
   rootCertificate,
   rootSecret,
   securedCluster,
-} from '../../e2e/secured-cluster.ts';
-import { discoveredClusterID } from '../../e2e/takeover.ts';
+} from '../../e2e/support/secured-cluster.ts';
+import { discoveredClusterID } from '../../e2e/support/takeover.ts';
 import type { Credentials } from './connection.ts';
 import type { Profile } from './schedule.ts';
 

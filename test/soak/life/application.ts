@@ -4,8 +4,8 @@ import { addressURL, clientServiceName, PORTS } from '../../../api/names.ts';
 import { createSessionClient, openSession, read } from '../../../runtime/adapters/etcd/member-client.ts';
 import { sendRequest } from '../../../runtime/adapters/etcd/request.ts';
 import type { EtcdAuth } from '../../../runtime/ports/etcd.ts';
-import { notYet } from '../../e2e/eventually.ts';
-import { allKinds, type TestNamespace } from '../../e2e/namespace.ts';
+import { notYet } from '../../e2e/support/eventually.ts';
+import { allKinds, type TestNamespace } from '../../e2e/support/namespace.ts';
 
 /** Keys without their prefix, and their values. */
 export type Data = Readonly<Record<string, string>>;

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';
 import { run } from '../../../scripts/lib/command.ts';
-import type { NodeName } from '../../cluster/layout.ts';
-import { requireInit } from '../../cluster/node.ts';
-import { eventually, notYet } from '../../e2e/eventually.ts';
-import { allKinds, type TestNamespace } from '../../e2e/namespace.ts';
+import { eventually, notYet } from '../../e2e/support/eventually.ts';
+import { allKinds, type TestNamespace } from '../../e2e/support/namespace.ts';
+import type { NodeName } from '../../tools/cluster/layout.ts';
+import { requireInit } from '../../tools/cluster/node.ts';
 
 /** In the order in which Velero restores them, after the volumes. */
 const KINDS = [

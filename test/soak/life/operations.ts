@@ -5,10 +5,10 @@ import type { EtcdClusterSpec } from '../../../api/generated/etcdcluster.gen.ts'
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { ANNOTATIONS, API_VERSION, generatedRootSecretName, LABELS } from '../../../api/names.ts';
 import type { KubeObject, Resource } from '../../../runtime/ports/kube.ts';
-import { archiverPod, waitUntilArchived } from '../../e2e/archive.ts';
-import { getCluster, membersOf, podsOf, volumesOf } from '../../e2e/etcd-cluster.ts';
-import { eventually, notYet } from '../../e2e/eventually.ts';
-import { allKinds } from '../../e2e/namespace.ts';
+import { archiverPod, waitUntilArchived } from '../../e2e/support/archive.ts';
+import { getCluster, membersOf, podsOf, volumesOf } from '../../e2e/support/etcd-cluster.ts';
+import { eventually, notYet } from '../../e2e/support/eventually.ts';
+import { allKinds } from '../../e2e/support/namespace.ts';
 import { connectAs, type Data, secretEntries } from './application.ts';
 import { type Life, PREFIXES, pick, remove, sync, WAIT } from './life.ts';
 import type { Feature } from './table.ts';

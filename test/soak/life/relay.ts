@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
-import { hostAddress } from '../../cluster/layout.ts';
+import { hostAddress } from '../../tools/cluster/layout.ts';
 
 export type Relay = Disposable & { readonly endpoint: string; setDown(isDown: boolean): void };
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import { secondsSince } from '../../../scripts/lib/progress.ts';
-import { waitUntilArchived } from '../../e2e/archive.ts';
-import { allKinds, createNamespace, withDiagnostics } from '../../e2e/namespace.ts';
+import { waitUntilArchived } from '../../e2e/support/archive.ts';
+import { allKinds, createNamespace, withDiagnostics } from '../../e2e/support/namespace.ts';
 import { assertLeavesNothing, assertRestorable, settle } from './checks.ts';
 import { HAPPENINGS } from './events.ts';
 import { createLife, type Life, sync, write } from './life.ts';

@@ -1,7 +1,7 @@
 /** Derives the course of one life from its seed. */
 import assert from 'node:assert/strict';
-import { OLDER_VERSION, VERSION } from '../../e2e/etcd-cluster.ts';
-import { randomFrom } from '../../random.ts';
+import { OLDER_VERSION, VERSION } from '../../e2e/support/etcd-cluster.ts';
+import { randomFrom } from '../../tools/random.ts';
 import { EVENTS, type Event, FEATURES, type Feature } from './table.ts';
 
 export type Cell = { readonly feature: Feature; readonly event: Event };

@@ -51,7 +51,7 @@ const REQUESTED = { ...DECLARED, namespaceLost: 'ends', namespaceRestored: 'ends
 /** A request that needs the members may fail if they go away. */
 const NEEDS_MEMBERS = { ...REQUESTED, pause: 'ends', reinstall: 'ends', reinstallTwice: 'ends' } as const;
 
-/** The rows that operations.ts starts on the real cluster. test/controllers/life/table.ts has the others. */
+/** The rows that operations.ts starts on the real cluster. test/simulated/combined/life/table.ts has the others. */
 export const FEATURES = {
   snapshot: {
     keptIn: 'the EtcdSnapshot, its origin annotation, and the manifest in the store',

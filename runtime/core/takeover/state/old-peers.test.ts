@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseObserved } from '../../../../test/scenarios/notation.ts';
+import { parseObserved } from '../../../../test/simulated/scenarios/notation.ts';
 import { known, unknown } from '../../cluster/fact.ts';
 import { type ClusterState, classify } from '../../cluster/state.ts';
 import type { Trust } from '../../cluster/trust.ts';

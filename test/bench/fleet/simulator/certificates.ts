@@ -6,7 +6,7 @@ import {
   SERVER_AUTH,
 } from '../../../../functions/server/certificates.fixture.ts';
 import { type Kube, type KubeObject, type Resource, resources } from '../../../../runtime/ports/kube.ts';
-import { clientIdentity, createCa, tlsSecret } from '../../../e2e/own-secrets.ts';
+import { clientIdentity, createCa, tlsSecret } from '../../../e2e/support/own-secrets.ts';
 import { APPLY, startController, timestamp, writeStatus } from './controller.ts';
 
 type Certificate = KubeObject & {

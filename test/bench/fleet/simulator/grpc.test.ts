@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { describe, type TestContext, test } from 'node:test';
 import { createMemberClient } from '../../../../runtime/adapters/etcd/member-client.ts';
 import type { EtcdAuth, EtcdMemberClient } from '../../../../runtime/ports/etcd.ts';
-import { createFakeEtcd } from '../../../fakes/fake-etcd.ts';
+import { createFakeEtcd } from '../../../tools/fakes/fake-etcd.ts';
 import { serveGrpc } from './grpc.ts';
 
 const call = { deadlineMs: 60_000 };

@@ -15,8 +15,8 @@ import {
 import { clusterKeyFromLabel } from '../../../../runtime/controllers/watches.ts';
 import { type Kube, resources, type Stored } from '../../../../runtime/ports/kube.ts';
 import { versions } from '../../../../scripts/lib/versions.ts';
-import { createFakeEtcd, type FakeEtcd } from '../../../fakes/fake-etcd.ts';
-import type { ApiServer } from '../../../schema/apiserver.ts';
+import type { ApiServer } from '../../../contract/api/apiserver.ts';
+import { createFakeEtcd, type FakeEtcd } from '../../../tools/fakes/fake-etcd.ts';
 import { STUCK_PREFIX } from '../layout.ts';
 import { refTo, startController, timestamp, writeStatus } from './controller.ts';
 import type { Member, TlsFiles } from './members.ts';

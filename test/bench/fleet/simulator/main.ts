@@ -6,7 +6,7 @@ import { kubeconfigAccess } from '../../../../runtime/adapters/kube/kube-access.
 import { createKube } from '../../../../runtime/adapters/kube/kube-client.ts';
 import { run } from '../../../../scripts/lib/command.ts';
 import { versions } from '../../../../scripts/lib/versions.ts';
-import { startDedicatedServer } from '../../../schema/apiserver.ts';
+import { startDedicatedServer } from '../../../contract/api/apiserver.ts';
 import { FLEET_PORTS, kubeconfigPath, requirePrivateNamespaces } from '../layout.ts';
 import { simulateCertManager } from './certificates.ts';
 import { simulateJobs } from './jobs.ts';

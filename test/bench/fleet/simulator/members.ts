@@ -4,7 +4,7 @@ import { createServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type Server, type TLSSocket } from 'node:tls';
 import { PORTS } from '../../../../api/names.ts';
 import type { EtcdMetrics, EtcdTls } from '../../../../runtime/ports/etcd.ts';
-import type { FakeEtcd, FakeProcess } from '../../../fakes/fake-etcd.ts';
+import type { FakeEtcd, FakeProcess } from '../../../tools/fakes/fake-etcd.ts';
 import { serveGrpc } from './grpc.ts';
 
 export type TlsFiles = { readonly cert: Buffer; readonly key: Buffer; readonly ca: Buffer };

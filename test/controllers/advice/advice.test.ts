@@ -1,4 +1,0 @@
-import { describe } from 'node:test';
-import { testInWorker } from '../../in-worker.ts';
-
-describe('following the advice', () => testInWorker(new URL('table.ts', import.meta.url)));

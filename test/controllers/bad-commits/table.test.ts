@@ -1,4 +1,0 @@
-import { describe } from 'node:test';
-import { testInWorker } from '../../in-worker.ts';
-
-describe('a bad commit', () => testInWorker(new URL('table.ts', import.meta.url)));

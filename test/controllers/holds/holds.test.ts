@@ -1,4 +1,0 @@
-import { describe } from 'node:test';
-import { testInWorker } from '../../in-worker.ts';
-
-describe('a cluster that loses all its Pods during a hold', () => testInWorker(new URL('cases.ts', import.meta.url)));

@@ -1,4 +1,0 @@
-import { describe } from 'node:test';
-import { testInWorker } from '../../in-worker.ts';
-
-describe('an event during an operation:', () => testInWorker(new URL('cases.ts', import.meta.url)));

@@ -1,4 +1,0 @@
-import { describe } from 'node:test';
-import { testInWorker } from '../../in-worker.ts';
-
-describe('a change that is judged by what it does', () => testInWorker(new URL('blame.ts', import.meta.url)));

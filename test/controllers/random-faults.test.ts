@@ -1,5 +1,0 @@
-import { describe } from 'node:test';
-import { testInWorker } from '../in-worker.ts';
-
-describe('after many random faults, a cluster converges to the same state as without them', () =>
-  testInWorker(new URL('random-faults.ts', import.meta.url)));

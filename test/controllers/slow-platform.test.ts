@@ -1,4 +1,0 @@
-import { describe } from 'node:test';
-import { testInWorker } from '../in-worker.ts';
-
-describe('on the slow platform,', () => testInWorker(new URL('slow-platform.ts', import.meta.url)));
