@@ -128,7 +128,8 @@ async function startContainerd(node: NodeName, init: number): Promise<void> {
   await mkdir(networks, { recursive: true });
   await writeFile(join(networks, '10-pods.conflist'), JSON.stringify(podNetworkConfig(node), null, 1));
   await writeFile(config, containerdConfig());
-  await allowPlainHttp(registryAddress);
+  // A missing image is then "not found" on every machine, and no test reaches a public registry.
+  await allowPlainHttp(registryAddress, '_default');
   await startDaemon(
     daemon(`${node}-containerd`),
     inNode(init, ['containerd', '-c', join(diskInNode, 'containerd.toml')]),
@@ -336,9 +337,12 @@ state = "/run/containerd"
 `;
 }
 
-/** Configures all nodes for a registry that uses HTTP without TLS. containerd reads this file for each pull. */
-export async function allowPlainHttp(registry: string): Promise<void> {
-  const directory = join(registryConfigDir, registry);
+/**
+ * Makes all nodes pull from a registry that uses HTTP without TLS. containerd reads this file for each pull.
+ * @param namedAs the registry in the images' names, or `_default` for every registry that has no file of its own
+ */
+export async function allowPlainHttp(registry: string, namedAs: string = registry): Promise<void> {
+  const directory = join(registryConfigDir, namedAs);
   await mkdir(directory, { recursive: true });
   await writeFile(
     join(directory, 'hosts.toml'),
