@@ -12,7 +12,7 @@ import { restartHash, templateHash } from '../../../runtime/controllers/template
 import { type Composed, type Frozen, loadPipeline, membersIn, running } from './pipeline.ts';
 
 const here = import.meta.dirname;
-const render = loadPipeline(join(here, '../..'), compose);
+const render = loadPipeline(join(here, '../../..'), compose);
 const files = readdirSync(here).filter((file) => file.endsWith('.jsonl'));
 
 /**
