@@ -401,7 +401,7 @@ export interface EtcdMemberSlowness {
   quorumMilliseconds: number;
 }
 /**
- * Machine-readable details of the Ready condition, written in the same update. Absent if the status was written by an operator that predates this field.
+ * Machine-readable details of the Ready condition, written in the same update.
  */
 export interface EtcdMemberReadyDetails {
   /**
@@ -512,7 +512,7 @@ export interface EtcdMemberStatus {
    */
   slowness?: EtcdMemberSlowness;
   /**
-   * Machine-readable details of the Ready condition, written in the same update. Absent if the status was written by an operator that predates this field.
+   * Machine-readable details of the Ready condition, written in the same update.
    */
   readyDetails?: EtcdMemberReadyDetails;
   /**

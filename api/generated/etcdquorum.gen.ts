@@ -3044,7 +3044,7 @@ export interface EtcdQuorumStatus {
    */
   decision?: EtcdQuorumDecision;
   /**
-   * Machine-readable details of the conditions, written in the same update. Tools should read these instead of parsing messages. A condition without details has no entry. Absent if the status was written by an operator that predates this field.
+   * Machine-readable details of the conditions, written in the same update. Tools should read these instead of parsing messages. A condition without details has no entry.
    */
   conditionDetails?: EtcdQuorumConditionDetail[];
   /**

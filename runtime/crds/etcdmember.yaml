@@ -439,9 +439,7 @@ spec:
                     quorumMilliseconds: {type: integer, minimum: 0, maximum: 86400000, description: The mean latency that a majority of the members achieves.}
                 readyDetails:
                   type: object
-                  description: >-
-                    Machine-readable details of the Ready condition, written in the same update. Absent if the status
-                    was written by an operator that predates this field.
+                  description: Machine-readable details of the Ready condition, written in the same update.
                   properties:
                     node: {type: string, description: 'The unavailable node that hosts the Pod or its volume.'}
                     etcdReachable: {type: boolean, description: 'Set with reason NodeLost. True if etcd on that node still responds, which means that the machine is running and its Node must not be deleted.'}

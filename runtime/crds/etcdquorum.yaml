@@ -1396,8 +1396,7 @@ spec:
                   maxItems: 16
                   description: >-
                     Machine-readable details of the conditions, written in the same update. Tools should read these
-                    instead of parsing messages. A condition without details has no entry. Absent if the status was
-                    written by an operator that predates this field.
+                    instead of parsing messages. A condition without details has no entry.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys: [type]
                   items:

@@ -51,7 +51,7 @@ spec:
                 - rule: has(self.keys) || has(self.clusterID) && has(self.acceptDataLoss)
                   message: spec.clusterID and spec.acceptDataLoss are required to replace all data; set both, or select keys with spec.keys
                 - rule: '!has(self.keys) || !has(self.clusterID) && !has(self.acceptDataLoss)'
-                  message: spec.clusterID and spec.acceptDataLoss confirm replacing all data, which an earlier release would do despite spec.keys; remove both, and use spec.keys.confirm
+                  message: spec.clusterID and spec.acceptDataLoss confirm replacing all data, so they cannot be combined with spec.keys; remove both, and use spec.keys.confirm
               properties:
                 clusterRef:
                   type: object

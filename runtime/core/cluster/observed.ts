@@ -156,7 +156,7 @@ export type ObservedPod = {
   readonly diverted?: true | undefined;
   /** When that began, if the reason was that the Pod is about to be stopped. */
   readonly divertedAt?: Instant | undefined;
-  /** When the client Service last began to select it. Absent in simulations, and if an earlier release did that. */
+  /** When the client Service last began to select it. Absent if the Pod has no record of that. */
   readonly openedAt?: Instant | undefined;
   /** When it is due to restart, because permissions were revoked while it ran. */
   readonly restartAt?: Instant | undefined;
@@ -175,13 +175,13 @@ export type ObservedPod = {
   /** SHA-256 of the certificates that its etcd currently presents. Only probed while a CA is being phased out. */
   readonly shows?: Readonly<Partial<Record<'server' | 'peer', Fact<string>>>> | undefined;
   readonly templateHash: string | undefined;
-  /** Hash of the template fields that require a new Pod. Absent on Pods created by older operator versions. */
+  /** Hash of the template fields that require a new Pod. */
   readonly restartHash: string | undefined;
   /** The same without etcd's CPU and memory. */
   readonly fixedHash?: string | undefined;
   /** etcd's resources. Absent unless the kubelet reports them, which it does only if it can resize Pods. */
   readonly resources?: ObservedResources | undefined;
-  /** The labels and annotations last copied from the template. Absent on Pods created by older operator versions. */
+  /** The labels and annotations last copied from the template. */
   readonly metadata: string | undefined;
   /** Set if it was created with other labels or annotations than these. */
   readonly wasRelabelled?: true | undefined;
@@ -229,16 +229,14 @@ export type ObservedVolume = {
   readonly clusterID: string | undefined;
   readonly memberID: string | undefined;
   readonly revisionFloor: bigint | undefined;
-  /**
-   * From the namespace annotation. Volumes created by older operator versions lack it until their member is serving.
-   */
+  /** From the namespace annotation. If that is missing, it is written once the member is serving. */
   readonly namespace: string | undefined;
   /**
    * Set until a member has served from this very object. It is `recreated` if one has served from an earlier object, so
    * that the data may be from a backup.
    */
   readonly unserved?: 'unrecorded' | 'recreated' | undefined;
-  /** Whether its member last served with peer TLS. Earlier releases did not record that. */
+  /** Whether its member last served with peer TLS. Undefined if that is unknown. */
   readonly peerTls?: boolean | undefined;
   /** Set from a pause or deletion of the cluster until a member serves from the volume again. */
   readonly stoppedAt?: string | undefined;
@@ -249,7 +247,7 @@ export type ObservedVolume = {
   readonly resizeRequestedAt?: Instant | undefined;
   /** The PersistentVolumeClaim's most relevant resize condition, such as `ControllerResizeError`. */
   readonly resize?: { readonly type: string; readonly message: string | undefined } | undefined;
-  /** The class and size that it was created with. Absent on volumes created by older operator versions. */
+  /** The class and size that it was created with. Undefined if they are unknown. */
   readonly createdWith?: string | undefined;
   /** What `storage.growUpTo` had raised when the volume was last annotated. */
   readonly growth?: ObservedQuorum['status']['growth'];
@@ -365,7 +363,7 @@ export type ObservedBudget = {
   readonly deleting: boolean;
   readonly controllerUID: string | undefined;
   readonly minAvailable: number | undefined;
-  /** Whether its spec differs from the controller's in more than the number, after an edit or an upgrade. */
+  /** Whether its spec differs from the controller's in more than the number, for example after an edit. */
   readonly outdated?: boolean;
   /** The name of another PodDisruptionBudget that selects a member. */
   readonly overlappedBy?: string;

@@ -34,7 +34,7 @@ export type CheckOutcome = {
   readonly version: string | undefined;
 };
 
-/** A Pod that an earlier release created runs `--version`, and exits with 0. */
+/** The image can run on the node if its program has succeeded, or has got far enough to write etcd's log. */
 export const checkOutcome = ({ code, message }: { readonly code: number; readonly message: string }): CheckOutcome => ({
   hasRun: code === 0 || (code === 1 && message.includes('{"level":"')),
   version: /"etcd-version":"(\d+\.\d+\.\d+)/.exec(message)?.[1],

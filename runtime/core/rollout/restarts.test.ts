@@ -98,11 +98,6 @@ describe('a Pod', () => {
   test('is not outdated if a newer operator computes the restart hash differently, since the template hash is unchanged', () => {
     assert.equal(isOutdated(hashes({ templateHash: 'new', restartHash: 'other', deleting: false }, member)), false);
   });
-
-  test('without a restart hash, from an older operator, is outdated if its template hash differs', () => {
-    assert.equal(isOutdated(hashes({ templateHash: 'old', restartHash: undefined, deleting: false }, member)), true);
-    assert.equal(isOutdated(hashes({ templateHash: 'new', restartHash: undefined, deleting: false }, member)), false);
-  });
 });
 
 const NEEDS_CHANGE: Member = { is: 'unready', container: { ready: true }, pod: { unreadyOther: SIDECAR } };

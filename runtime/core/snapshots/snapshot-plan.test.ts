@@ -173,16 +173,9 @@ describe('an EtcdSnapshot', () => {
   });
 
   test('shows its progress, the last failure, and why its Pod does not start', () => {
-    const { status } = planSnapshot(observation({ job: job(), progress: { bytes: 3_000n, expected: 9_000n } }));
-    assert.partialDeepStrictEqual(status?.progress, { bytes: 3000, expectedBytes: 9000, bytesPerSecond: 100 });
-    const reported = planSnapshot(
-      observation({ job: job(), progress: { bytes: 3_000n, expected: 9_000n, bytesPerSecond: 700n } }),
-    );
-    assert.equal(
-      reported.status?.progress?.bytesPerSecond,
-      700,
-      "the agent's speed takes precedence over the Job's age",
-    );
+    const progress = { bytes: 3_000n, expected: 9_000n, bytesPerSecond: 700n };
+    const { status } = planSnapshot(observation({ job: job(), progress }));
+    assert.partialDeepStrictEqual(status?.progress, { bytes: 3000, expectedBytes: 9000, bytesPerSecond: 700 });
     const again = job({ report: known({ done: false, reason: 'Unreachable', message: 'no route' }) });
     assert.match(
       planSnapshot(observation({ job: again })).status?.conditions?.[0]?.message ?? '',
@@ -213,10 +206,11 @@ describe('an EtcdSnapshot', () => {
   });
 
   test('writes its progress at most every three seconds, however often it is reconciled', () => {
-    const first = observation({ job: job(), progress: { bytes: 1n, expected: 9n } });
+    const first = observation({ job: job(), progress: { bytes: 1n, expected: 9n, bytesPerSecond: 1n } });
     const status = planSnapshot(first).status ?? {};
     const after = (ms: number) =>
-      planSnapshot({ ...first, status, now: first.now + ms, progress: { bytes: 2n, expected: 9n } }).status;
+      planSnapshot({ ...first, status, now: first.now + ms, progress: { bytes: 2n, expected: 9n, bytesPerSecond: 1n } })
+        .status;
     assert.equal(after(200), undefined);
     assert.equal(after(3_000)?.progress?.bytes, 2);
   });

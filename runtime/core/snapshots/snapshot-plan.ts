@@ -49,7 +49,7 @@ export type ObservedJob = ObservedAgentJob & {
 export type SnapshotProgress = {
   readonly bytes: bigint;
   readonly expected: bigint;
-  /** Throughput of the current attempt. Older agents do not report it. */
+  /** Throughput of the current attempt. Only the agent that takes a snapshot reports it. */
   readonly bytesPerSecond?: bigint | undefined;
 };
 
@@ -167,13 +167,9 @@ const pending = (observed: SnapshotObserved, reason: Reason, message: string): S
 });
 
 /** Every write triggers another reconcile that would see a higher byte count, so recent progress is left unchanged. */
-const newProgress = (
-  { progress, status, now }: SnapshotObserved,
-  began: Instant,
-): Pick<EtcdSnapshotStatus, 'progress'> => {
-  if (progress === undefined || now - Date.parse(status.progress?.time ?? '') < PROGRESS_MS) return {};
-  const bytes = Number(progress.bytes);
-  const bytesPerSecond = Number(progress.bytesPerSecond ?? Math.round(bytes / Math.max(1, (now - began) / 1_000)));
+const newProgress = ({ progress, status, now }: SnapshotObserved): Pick<EtcdSnapshotStatus, 'progress'> => {
+  if (progress?.bytesPerSecond === undefined || now - Date.parse(status.progress?.time ?? '') < PROGRESS_MS) return {};
+  const [bytes, bytesPerSecond] = [Number(progress.bytes), Number(progress.bytesPerSecond)];
   return {
     progress: { bytes, expectedBytes: Number(progress.expected), bytesPerSecond, time: new Date(now).toISOString() },
   };
@@ -302,7 +298,7 @@ const running = (observed: SnapshotObserved, job: ObservedJob): SnapshotDecision
       {
         ...base,
         ...(retried === '' ? {} : { retrying: true }),
-        ...newProgress(observed, began),
+        ...newProgress(observed),
       },
     ),
   };

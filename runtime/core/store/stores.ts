@@ -97,7 +97,7 @@ export const fixedStoreAccess = (
 
 /**
  * Like {@link fixedStoreAccess}, but also mounts S3 credentials, so that a running agent follows their rotation. The
- * variables remain: they make the kubelet name a missing Secret or key, and an older agent reads nothing else.
+ * variables remain, because they make the kubelet name a missing Secret or key.
  */
 export const storeAccess: typeof fixedStoreAccess = (location, readOnly, installation) => {
   const access = fixedStoreAccess(location, readOnly, installation);

@@ -1,7 +1,4 @@
-/**
- * Updates labels and annotations on Pods and volumes in place. Also backfills what older operator versions did not
- * write: the hashes of an up-to-date Pod, and the namespace of a volume whose member is serving.
- */
+/** Updates labels and annotations on Pods and volumes in place, including the operator's own records on them. */
 
 import { ANNOTATIONS } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';

@@ -202,7 +202,7 @@ describe('EtcdRestore', () => {
     assertRejected(await change('EtcdRestore', example, { source }), /immutable/);
   });
 
-  it('accepts a restore of keys only without the fields by which an earlier release would replace all data', async () => {
+  it('accepts a restore of keys only without the fields that confirm replacing all data', async () => {
     const file = join(import.meta.dirname, '../../../examples/restore-keys.yaml');
     const example = parse(await readFile(file, 'utf8')).spec;
     assertAccepted(await create('EtcdRestore', example));

@@ -2,7 +2,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { binaryPath, kubernetesBuild } from '../../../scripts/lib/builds.ts';
-import { versions } from '../../../scripts/lib/versions.ts';
 import { stateDirectory } from './layout.ts';
 
 export type ClusterRecord = {
@@ -23,10 +22,7 @@ const recordFile = join(stateDirectory, 'record.json');
 
 export async function readRecord(): Promise<ClusterRecord | undefined> {
   try {
-    const record = JSON.parse(await readFile(recordFile, 'utf8')) as ClusterRecord;
-    // A cluster started from an earlier commit lacks these fields.
-    const { etcdVersions = [], kubernetes = versions.kubernetes, isSubstitute = false } = record;
-    return { ...record, etcdVersions, kubernetes, isSubstitute };
+    return JSON.parse(await readFile(recordFile, 'utf8')) as ClusterRecord;
   } catch {
     return undefined;
   }

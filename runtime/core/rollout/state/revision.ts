@@ -64,7 +64,7 @@ export const withCurrentRevision = (observed: Observed, slot: RevisionSlot, serv
 
 /**
  * Whether a member needs a new Pod because its template, options or version changed. Changes that can be applied in
- * place do not count, except on Pods from older operator versions, which have no restart hash.
+ * place do not count.
  */
 export const isOutdated = ({ pod, member }: RevisionSlot): boolean =>
   pod !== undefined &&
