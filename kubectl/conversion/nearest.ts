@@ -2,26 +2,7 @@
 import { classifyFlag, EXTRA_FLAGS, type ValueType } from '../../api/etcd-flags.ts';
 import { type EtcdOption, isValidOptionValue, parseFlag } from '../../api/etcd-options.ts';
 import { QUIET_LOG_LEVELS } from '../files/spec-mistakes.ts';
-
-const MILLISECONDS: Readonly<Record<string, number>> = {
-  h: 3_600_000,
-  m: 60_000,
-  s: 1_000,
-  ms: 1,
-  us: 1e-3,
-  µs: 1e-3,
-  ns: 1e-6,
-};
-const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h)/g;
-
-/** The milliseconds of a Go duration such as `1h0m0s` or `0.5s`. Undefined if it is none. */
-const parseDuration = (text: string): number | undefined =>
-  text === '' || text.replaceAll(PART, '') !== ''
-    ? undefined
-    : [...text.matchAll(PART)].reduce(
-        (sum, [, count, unit = '']) => sum + Number(count) * (MILLISECONDS[unit] ?? 0),
-        0,
-      );
+import { MILLISECONDS, parseGoDuration } from '../util/go-duration.ts';
 
 /** The spec takes at most two whole parts of three digits each, so this keeps the two largest units. */
 const formatDuration = (milliseconds: number): string => {
@@ -41,8 +22,8 @@ const nearestOption = ({ key, schema, encode, range }: EtcdOption, text: string)
   if (schema.type === 'integer') return String(clamp(Number(text), schema.minimum, schema.maximum));
   if (schema.type === 'array') return String(text.split(',').filter((item) => schema.items.enum.includes(item)));
   if (key === 'log-level') return QUIET_LOG_LEVELS.includes(text) ? 'warn' : undefined;
-  const milliseconds = encode === undefined ? undefined : parseDuration(text);
-  const [min = 0, max = Number.POSITIVE_INFINITY] = range?.map(parseDuration) ?? [];
+  const milliseconds = encode === undefined ? undefined : parseGoDuration(text);
+  const [min = 0, max = Number.POSITIVE_INFINITY] = range?.map(parseGoDuration) ?? [];
   return milliseconds === undefined ? undefined : formatDuration(clamp(milliseconds, min, max));
 };
 
@@ -56,7 +37,7 @@ const HIGHEST_BOUND = 9_999;
 const nearestExtra = ({ pattern }: ValueType, text: string): string | undefined => {
   const valid = new RegExp(pattern);
   if (valid.test('true')) return parseSwitch(text)?.toString();
-  const milliseconds = parseDuration(text);
+  const milliseconds = parseGoDuration(text);
   if (milliseconds !== undefined) return formatDuration(milliseconds);
   const counts = Array.from({ length: HIGHEST_BOUND + 1 }, (_, count) => count).filter((count) =>
     valid.test(`${count}`),
@@ -83,10 +64,10 @@ export const nearestAllowed = (flag: string, text: string): string | undefined =
   const [option, extra] = [parseFlag(flag, text)?.option, extraFlagOf(flag)];
   const nearest = option === undefined ? extra && nearestExtra(extra.type, text) : nearestOption(option, text);
   // To etcd, 0 means its default, no limit or never. The smallest allowed amount would be the opposite.
-  const isZero = (parseDuration(text) ?? Number(text)) === 0 && nearest !== 'false';
+  const isZero = (parseGoDuration(text) ?? Number(text)) === 0 && nearest !== 'false';
   return nearest === undefined || isZero || whyNotAllowed(flag, nearest) !== undefined ? undefined : nearest;
 };
 
 /** Whether two values are only spelt differently. */
 export const isEquivalent = (text: string, allowed: string): boolean =>
-  String(parseSwitch(text)) === allowed || (parseDuration(text) ?? Number.NaN) === parseDuration(allowed);
+  String(parseSwitch(text)) === allowed || (parseGoDuration(text) ?? Number.NaN) === parseGoDuration(allowed);

@@ -66,13 +66,13 @@ export const createRest = (ctx: ControllerContext, cluster: ClusterName): Rest =
   /** The kubelet reports a follower that has failed, unless its node has failed too or its probe ignores the quorum. */
   const mustAsk = (member: RestingMember, intervalMs: number): boolean =>
     isLeader(member) ||
-    isReadyWithoutQuorum(member.status.version) ||
+    isReadyWithoutQuorum(member.etcd.value.version) ||
     !ctx.state.nodeContacts.isCoveredByOther(member.node ?? '', key, ctx.clock.elapsed() - intervalMs);
 
   const ask = async (member: RestingMember, signal: AbortSignal): Promise<ObservedPod | undefined> => {
     const { name, ip, config, node } = member;
     const { etcd } = await requestStatus(ctx, cluster, { name, ip, config }, signal, healthyDeadlineMs(ctx, cluster));
-    if (!etcd.known || !hasOnlyWritten(member.status, etcd.value)) return undefined;
+    if (!etcd.known || !hasOnlyWritten(member.etcd.value, etcd.value)) return undefined;
     ctx.state.nodeContacts.responded(node ?? '', key, ctx.clock.elapsed());
     return { ...member, etcd };
   };
@@ -98,7 +98,7 @@ export const createRest = (ctx: ControllerContext, cluster: ClusterName): Rest =
     },
     begin: (from, decision) => {
       const members = restingMembers(from);
-      const index = members[0]?.status.raftIndex ?? lastIndex;
+      const index = members[0]?.etcd.value.raftIndex ?? lastIndex;
       // The next poll of a busy cluster would be a full one anyway.
       const isQuiet = members.length > 0 && index - lastIndex < MIN_SAMPLE_ENTRIES;
       lastIndex = index;

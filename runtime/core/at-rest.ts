@@ -56,21 +56,18 @@ export const hasOnlyWritten = (before: EtcdMemberStatus, after: EtcdMemberStatus
 };
 
 /** A member that had applied every entry when the rest began. */
-export type RestingMember = ObservedPod & { readonly ip: string; readonly status: EtcdMemberStatus };
+export type RestingMember = ObservedPod & { readonly ip: string; readonly etcd: { readonly known: true } };
 
 /** The members with the leader first. Empty unless each one that etcd lists has a ready Pod and all entries. */
 export const restingMembers = ({ members, membership }: Observed): readonly RestingMember[] => {
   const pods = members.flatMap((member) => member.pods);
+  const leads = ({ etcd: { value } }: RestingMember): number => Number(value.memberId === value.leaderId);
   const resting = pods
-    .flatMap(({ ip, ...pod }) =>
-      pod.ready && ip !== undefined && pod.etcd.known ? { ...pod, ip, status: pod.etcd.value } : [],
-    )
-    .toSorted(
-      (a, b) => Number(b.status.memberId === b.status.leaderId) - Number(a.status.memberId === a.status.leaderId),
-    );
-  const leader = resting[0]?.status;
+    .filter((pod): pod is RestingMember => pod.ready && pod.ip !== undefined && pod.etcd.known)
+    .toSorted((a, b) => leads(b) - leads(a));
+  const leader = resting[0]?.etcd.value;
   const isLevel = resting.every(
-    ({ status }) => status.raftAppliedIndex === leader?.raftIndex && status.revision === leader.revision,
+    ({ etcd: { value } }) => value.raftAppliedIndex === leader?.raftIndex && value.revision === leader.revision,
   );
   return isLevel && membership.known && membership.value.members.length === resting.length ? resting : [];
 };

@@ -11,6 +11,7 @@ import {
   type Chain,
   describeMissing,
   describeNearest,
+  describeOpenArchive,
   describeTarget,
   findChain,
   findHead,
@@ -276,10 +277,8 @@ export const readArchive = async <T>(
     const listing = await archive.list();
     const { objects, incomplete, rejected } = listing;
     const final = await readFinalRevision(archive, listing);
-    if (wanted.closed === true && final === undefined) {
-      const detail = `${archive.uri} has not been closed: pause its cluster with replicas: 0, or restore the latest revision instead`;
-      throw new Unrestorable('ArchiveOpen', detail);
-    }
+    if (wanted.closed === true && final === undefined)
+      throw new Unrestorable('ArchiveOpen', describeOpenArchive(archive.uri));
     // The end is resolved once, so that damage at the end of the log is reported instead of skipped.
     target ??= toTarget(wanted, listing);
     const usable = objects

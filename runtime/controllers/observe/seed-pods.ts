@@ -3,6 +3,7 @@ import type { Pod } from 'kubernetes-types/core/v1.js';
 import { CREATION_ERRORS } from '../../../api/creation-errors.ts';
 import { ANNOTATIONS, CONTAINER, LABELS, SEED_ROLE } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { describeOpenArchive } from '../../core/archive/windows.ts';
 import type { ObservedPod, ObservedSeed, SeedProblem } from '../../core/cluster/observed.ts';
 import { failedStep, outOfMemory, setupProblem } from '../../core/restore/seed-failures.ts';
 import { AWAIT_STEP, PLACE_STEP } from '../../core/restore/seeding.ts';
@@ -78,10 +79,7 @@ export const observedSeed = (pod: Stored<Pod>): ObservedSeed | undefined => {
 
 /** The step ends sooner if the archive is closed. */
 const OPEN_AFTER_MS = 10_000;
-const ARCHIVE_OPEN: SeedProblem = {
-  reason: 'ArchiveOpen',
-  detail: 'the archive has not been closed: pause its cluster with replicas: 0, or restore the latest revision instead',
-};
+const ARCHIVE_OPEN: SeedProblem = { reason: 'ArchiveOpen', detail: describeOpenArchive('the archive') };
 
 /** Like {@link observedSeed}, but also reports what keeps the first step from starting or ending. */
 export const observeSeed = async (

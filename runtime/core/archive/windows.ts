@@ -139,6 +139,10 @@ export const describeTarget = ({ by, value }: Target): string =>
 
 export const describePosition = ({ revision, time }: Position): string => `revision ${revision} (${formatTime(time)})`;
 
+/** Why a restore that needs a closed archive cannot start, and what the user can do. */
+export const describeOpenArchive = (archive: string): string =>
+  `${archive} has not been closed: pause its cluster with replicas: 0, or restore the latest revision instead`;
+
 /** Names the restorable positions on both sides of a target that is in no window. */
 export const describeNearest = (windows: readonly Window[], { by, value }: Target): string => {
   const before = windows.findLast(({ to }) => to[by] < value)?.to;
