@@ -15,7 +15,7 @@ export type RetainedMember = {
   readonly peerTls: boolean;
   /** Milliseconds since the epoch. */
   readonly deletedAt: number;
-  /** The URI of `spec.bootstrap.restore`, and empty if there was none. Earlier releases did not record it. */
+  /** The URI of `spec.bootstrap.restore`, and empty if there was none. Absent if that is unknown. */
   readonly source?: string;
   /** The default quota in bytes, if the data was written under one. */
   readonly quota?: number;
@@ -42,8 +42,8 @@ export const parseRetainedUntil = (label: string | undefined): number | undefine
 type Texts = { readonly [key: string]: string };
 
 /**
- * When a retained volume expires, if ever. A volume without the final-snapshot annotation never does: an earlier release
- * retained it, and set the label even if the volume had the only copy of the data.
+ * When a retained volume expires, if ever. A volume without the final-snapshot annotation never does, whatever its
+ * label says, because it may have the only copy of the data.
  */
 export const expiryOf = (labels: Texts, annotations: Texts): number | undefined =>
   annotations[ANNOTATIONS.finalSnapshot] === undefined ? undefined : parseRetainedUntil(labels[LABELS.retainedUntil]);

@@ -8,7 +8,7 @@ import { omitUndefined } from './util/omit-undefined.ts';
 
 export type ServedSettings = NonNullable<EtcdQuorumStatus['servedSettings']>;
 
-/** The Pod's labels and annotations. Earlier releases did not record them, in which case the spec's apply. */
+/** The Pod's labels and annotations. The spec's apply until they have been recorded. */
 export const servedMetadata = (
   { metadata }: EtcdMemberTemplate,
   served: ServedSettings,

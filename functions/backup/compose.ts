@@ -9,13 +9,14 @@ import type { Reason } from '../../api/reasons.ts';
 import { fingerprint } from '../../api/util/fingerprint.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
-import { annotationsOf, asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
+import { asRecord, type Cluster, parseCluster } from '../composing/cluster.ts';
 import { hasObservedGeneration, ttlSeconds } from '../composing/cluster-state.ts';
 import { findCondition, isConditionTrue } from '../composing/conditions.ts';
 import type { Compose, Condition, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';
 import { checkRenderVersion } from '../composing/step-input.ts';
+import { appliedHash } from '../composing/stored-objects.ts';
 import { fieldSources, withSources } from '../status/sources.ts';
 
 export const SCHEDULE_KEY = 'backup';
@@ -166,9 +167,8 @@ const scheduleHealth = (request: RunFunctionRequest, key: string, destination: E
   const health = findCondition(schedule, BACKUP_HEALTHY);
   if (health === undefined) return pending('No snapshot has been taken yet.');
   if (health.status !== 'True') return health;
-  const applied = annotationsOf(schedule)[ANNOTATIONS.destinationHash];
-  // Earlier releases did not set the annotation.
-  const hasDestination = applied === undefined || applied === fingerprint(destination);
+  const desired = fingerprint(destination);
+  const hasDestination = appliedHash(schedule, ANNOTATIONS.destinationHash, desired) === desired;
   const wasHealthy = isConditionTrue(request.observed?.composite?.resource, BACKUP_HEALTHY);
   return hasDestination && (wasHealthy || hasObservedGeneration(schedule))
     ? health

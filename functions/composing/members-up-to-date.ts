@@ -8,8 +8,7 @@ import { annotationsOf, asRecord } from './cluster.ts';
 import { observedQuorum } from './cluster-state.ts';
 import { isConditionTrue } from './conditions.ts';
 import type { RunFunctionRequest } from './protocol.ts';
-
-const specFingerprint = (object: unknown): unknown => annotationsOf(object)[ANNOTATIONS.specHash];
+import { appliedHash } from './stored-objects.ts';
 
 /**
  * Whether the controller has yet to observe the latest spec of a ready EtcdMember. Unready members are ignored: their
@@ -34,7 +33,8 @@ const hasStaleReady = (member: object, quorum: EtcdQuorum | undefined): boolean 
 export const areMembersUpToDate = (request: RunFunctionRequest): boolean =>
   Object.entries(request.desired?.resources ?? {}).every(([key, { resource }]) => {
     const existing = request.observed?.resources?.[key]?.resource;
-    // Older releases did not set the annotation, and an operator upgrade alone must not make every cluster unready.
-    if (existing === undefined || specFingerprint(existing) === undefined) return true;
-    return specFingerprint(existing) === specFingerprint(resource) && !hasStaleReady(existing, observedQuorum(request));
+    const desired = annotationsOf(resource)[ANNOTATIONS.specHash];
+    const applied = appliedHash(existing, ANNOTATIONS.specHash, desired);
+    if (existing === undefined || applied === undefined) return true;
+    return applied === desired && !hasStaleReady(existing, observedQuorum(request));
   });

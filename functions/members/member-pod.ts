@@ -56,13 +56,6 @@ export type TemplateOptions = {
   readonly restart?: string;
 };
 
-/** Infers the template version if an older release did not record it. Policies cannot patch the probes it inspects. */
-export const unrecordedTemplateVersion = ({ spec }: EtcdMemberTemplate): number => {
-  const { livenessProbe, startupProbe } = spec.containers.find(({ name }) => name === CONTAINER) ?? {};
-  const path = livenessProbe?.httpGet?.path;
-  return path !== undefined && path === startupProbe?.httpGet?.path ? 1 : 2;
-};
-
 export const isMemory = (cluster: Cluster): boolean => cluster.spec.storage?.medium === 'Memory';
 
 /** A quantity can be a number or a string. Normalizing it gives both the same template, so no member restarts. */

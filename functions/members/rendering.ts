@@ -16,8 +16,9 @@ import { annotationsOf, asRecord, type Cluster } from '../composing/cluster.ts';
 import { hasBootstrapped, isNonEmptyString, isSettled, observedQuorum } from '../composing/cluster-state.ts';
 import type { RunFunctionRequest } from '../composing/protocol.ts';
 import { existingSlots, isDeleting } from '../composing/slots.ts';
+import { inferTemplateVersion } from '../composing/stored-objects.ts';
 import { derivedQuota, hasFoundData, mayExceedQuota, maySoonExceedQuota, wasBootstrapped } from './default-quota.ts';
-import { NEWEST_TEMPLATE, type TemplateOptions, unrecordedTemplateVersion } from './member-pod.ts';
+import { NEWEST_TEMPLATE, type TemplateOptions } from './member-pod.ts';
 
 /** What a member's Pod depends on besides the spec of its cluster. */
 export type Rendering = TemplateOptions & {
@@ -60,7 +61,7 @@ export const chooseRendering = (
     quota === undefined || !(isForeign || mayExceedQuota(request, cluster, quota));
   const isUnchanged = (rendering: RenderingRecord): boolean => toRecord(rendering).pod === rendering.pod;
   // A cluster without a derived quota may already hold more data than it would allow, so it never gets one later.
-  // A quota is never lowered, because the data may already use it. Earlier releases raised it before the volumes grew.
+  // A quota is never lowered, because the data may already use it.
   const floor = hasBootstrapped(request, cluster) === 'yes' ? (existing?.current.quota ?? 0) : 0;
   const fitting = derivedQuota(request, cluster);
   const derived = omitUndefined({ quota: fitting === undefined ? undefined : Math.max(fitting, floor) });
@@ -158,7 +159,7 @@ const existingRendering = (
   }
   if (quorum === undefined && members.length === 0 && !isNonEmptyString(cluster.status.clusterID)) return undefined;
   const [member] = members;
-  const template = member === undefined ? NEWEST_TEMPLATE : unrecordedTemplateVersion(member.spec.template);
+  const template = member === undefined ? NEWEST_TEMPLATE : inferTemplateVersion(member.spec.template);
   return { current: toRecord({ template }) };
 };
 

@@ -6,6 +6,7 @@ import { isIssued } from '../../core/certificates/secret-owners.ts';
 import type { Observed } from '../../core/cluster/observed.ts';
 import { isKubeError, type KubeObject, resources, type Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, FIELD_MANAGER, type QuorumConfig } from '../context.ts';
+import { migrateSecretNamespace } from '../observe/stored-objects.ts';
 import { DONE, type Outcome, type StepContext } from '../writes.ts';
 import { secretNames } from './access.ts';
 import { clusterVolumes } from './in-use-secrets.ts';
@@ -33,16 +34,17 @@ export const observeSecretsOrigin = (
   ctx: ControllerContext,
   cluster: ClusterName,
   quorum: QuorumConfig | undefined,
-): Observed['secretsCopiedFrom'] =>
-  originOfSecrets(
-    cluster.namespace,
-    unconfirmedSecrets(ctx, cluster, quorum).map(recordedNamespace),
-    clusterVolumes(ctx, cluster).map(recordedNamespace),
+): Observed['secretsCopiedFrom'] => {
+  const volumes = clusterVolumes(ctx, cluster).flatMap((volume) => recordedNamespace(volume) ?? []);
+  const secrets = unconfirmedSecrets(ctx, cluster, quorum).flatMap(
+    (secret) => migrateSecretNamespace(recordedNamespace(secret), volumes) ?? [],
   );
+  return originOfSecrets(cluster.namespace, secrets, volumes);
+};
 
 /**
- * Annotates the Secrets that an earlier release wrote. An API error is only logged, because it must not delay repairs, and
- * the next reconcile tries again.
+ * Records this namespace on the Secrets that a verified member runs with. An API error is only logged, because it must not
+ * delay repairs, and the next reconcile tries again.
  */
 export const recordNamespace = async (
   ctx: ControllerContext,

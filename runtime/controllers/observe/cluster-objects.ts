@@ -4,14 +4,7 @@ import { replacesAllData } from '../../../api/backup/keys.ts';
 import { isForeignMember } from '../../../api/foreign-member.ts';
 import type { EtcdMember } from '../../../api/generated/etcdmember.gen.ts';
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
-import {
-  ANNOTATIONS,
-  canonicalID,
-  LABELS,
-  MEMBER_FINALIZER,
-  MEMBER_REQUESTS,
-  parseOrdinal,
-} from '../../../api/names.ts';
+import { ANNOTATIONS, LABELS, MEMBER_FINALIZER, MEMBER_REQUESTS, parseOrdinal } from '../../../api/names.ts';
 import { belongsToCluster } from '../../../api/ownership.ts';
 import { matchesSelector } from '../../../api/selectors.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
@@ -35,6 +28,7 @@ import { type ClusterName, type ControllerContext, clusterKey } from '../context
 import { originalOf } from '../origin.ts';
 import { fixedHash, restartHash, templateHash } from '../template-hash.ts';
 import { controllerUID, isDeleting, milliseconds } from './metadata.ts';
+import { migrateQuorumStatus } from './stored-objects.ts';
 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1);
 
@@ -68,10 +62,7 @@ export const observedQuorum = ({ caches }: ControllerContext, cluster: ClusterNa
     controllerUID: controllerUID(quorum),
     ...(metadata.annotations?.[ANNOTATIONS.closeArchive] === undefined ? {} : { closeRequested: true }),
     ...withScheduledBackup(caches, cluster, spec),
-    // Releases up to cf96cb24 copied a padded ID from the EtcdCluster.
-    status: status?.clusterID?.startsWith('0')
-      ? { ...status, clusterID: canonicalID(status.clusterID) }
-      : (status ?? {}),
+    status: migrateQuorumStatus(status ?? {}),
   };
 };
 
@@ -196,7 +187,7 @@ export const observedRestores = (
       phase: status?.phase,
       clusterID: spec.clusterID,
       source:
-        // A restore that an earlier release has begun continues, even if it has Velero's label.
+        // A restore that has begun continues, even if it looks like a copy.
         originalOf({ metadata, spec }) !== undefined &&
         caches.quorums.get(cluster.namespace, cluster.name)?.status?.restoring?.restoreUID !== metadata.uid
           ? RECREATED_SOURCE

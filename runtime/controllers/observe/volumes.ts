@@ -2,12 +2,12 @@
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, incarnationName, LABELS, seedPodNameFor } from '../../../api/names.ts';
 import type { ObservedPod, ObservedQuorum, ObservedVolume } from '../../core/cluster/observed.ts';
-import { VELERO_LABEL } from '../../core/cluster/recreated.ts';
 import { parseGrowth } from '../../core/updates/growth-note.ts';
 import type { Stored } from '../../ports/kube.ts';
 import type { ControllerContext } from '../context.ts';
 import { isDeleting, milliseconds } from './metadata.ts';
 import { observeVolumeNode } from './nodes.ts';
+import { migrateVolumeAnnotations } from './stored-objects.ts';
 import { fetchLatestWarning } from './warnings.ts';
 
 /** How long a volume may be pending before the controller checks for a cause, because provisioning takes a moment. */
@@ -72,11 +72,9 @@ const resizeCondition = ({ status }: PersistentVolumeClaim): ObservedVolume['res
 export const parseRevisionFloor = (annotation: string | undefined): bigint | undefined =>
   annotation !== undefined && /^\d{1,19}$/.test(annotation) ? BigInt(annotation) : undefined;
 
-/** Earlier releases recorded no UID, so only Velero's label shows that one of their volumes was recreated. */
-const observeUnserved = ({ metadata }: Stored<PersistentVolumeClaim>): ObservedVolume['unserved'] => {
-  const served = metadata.annotations?.[ANNOTATIONS.servedUID];
-  if (served === metadata.uid) return undefined;
-  return (served ?? metadata.labels?.[VELERO_LABEL]) === undefined ? 'unrecorded' : 'recreated';
+const observeUnserved = (uid: string, servedUID: string | undefined): ObservedVolume['unserved'] => {
+  if (servedUID === uid) return undefined;
+  return servedUID === undefined ? 'unrecorded' : 'recreated';
 };
 
 export const observedVolume = async (
@@ -88,7 +86,9 @@ export const observedVolume = async (
 ): Promise<ObservedVolume> => {
   const { metadata, status, spec } = volume;
   const { name, uid } = metadata;
-  const annotation = (key: string): string | undefined => metadata.annotations?.[key];
+  const member = ctx.caches.members.get(metadata.namespace ?? '', metadata.labels?.[LABELS.member] ?? '');
+  const annotations = migrateVolumeAnnotations(metadata, member?.spec);
+  const annotation = (key: string): string | undefined => annotations[key];
   const peerTls = annotation(ANNOTATIONS.peerTls);
   const users = pods.filter((pod) => pod.name === name || pod.name === seedPodNameFor(name));
   // A volume seeded by a restore in place has no Pod until the member starts on it.
@@ -108,7 +108,7 @@ export const observedVolume = async (
     memberID: annotation(ANNOTATIONS.memberID),
     revisionFloor: parseRevisionFloor(annotation(ANNOTATIONS.revisionFloor)),
     namespace: annotation(ANNOTATIONS.namespace),
-    unserved: observeUnserved(volume),
+    unserved: observeUnserved(uid, annotation(ANNOTATIONS.servedUID)),
     peerTls: peerTls === undefined ? undefined : peerTls === 'true',
     stoppedAt: annotation(ANNOTATIONS.stoppedAt),
     requested: spec?.resources?.requests?.storage,

@@ -159,8 +159,8 @@ const nextCertificateStep = (s: ClusterState, certificate: ObservedCertificate):
 };
 
 /**
- * Rewrites a copy that an earlier release made byte for byte and that etcd may be unable to read. The certificate and
- * CAs are unchanged, so no member restarts.
+ * Rewrites a copy that is not in the normalized form, which etcd may be unable to read. The certificate and CAs are
+ * unchanged, so no member restarts.
  */
 const normalization = (s: ClusterState, certificate: ObservedCertificate): Step | undefined => {
   const [current, record] = [currentCertificate(s, certificate), inUseRecord(certificate)];

@@ -6,21 +6,15 @@ import type { Observed } from '../cluster/observed.ts';
 import type { Rule } from '../cluster/rule.ts';
 import { isVerifiedStart } from '../pods/member-predicates.ts';
 
-type Namespaces = readonly (string | undefined)[];
-
 /**
- * The namespace that a cluster's Secrets were copied from, given the namespaces that they and its volumes record. Earlier
- * releases recorded none on a Secret, which then comes from the same place as the volumes.
- *
- * A cluster with data of its own is no copy, whatever its Secrets record, because that data needs their password.
+ * The namespace that a cluster's Secrets were copied from, given the namespaces that they and its volumes record. A
+ * cluster with data of its own is no copy, whatever its Secrets record, because that data needs their password.
  */
-export const originOfSecrets = (own: string, secrets: Namespaces, volumes: Namespaces): string | undefined => {
-  if (volumes.includes(own)) return undefined;
-  const ofVolumes = volumes.find((namespace) => namespace !== undefined);
-  return secrets
-    .map((namespace) => namespace ?? ofVolumes)
-    .find((namespace) => namespace !== undefined && namespace !== own);
-};
+export const originOfSecrets = (
+  own: string,
+  secrets: readonly string[],
+  volumes: readonly string[],
+): string | undefined => (volumes.includes(own) ? undefined : secrets.find((namespace) => namespace !== own));
 
 /** Whether a member has been verified in this namespace, and so runs with the Secrets as they are. */
 export const hasVerifiedMember = ({ members }: Observed): boolean =>

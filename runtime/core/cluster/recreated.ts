@@ -12,7 +12,7 @@ export const VELERO_CONTAINER = 'restore-wait';
 
 /** What a recreated object tells about its original. A tenant can write all of it. */
 export type Original = {
-  /** Undefined if the object only has Velero's label, because an earlier release recorded nothing. */
+  /** Undefined if the object only has Velero's label, because it was backed up without the annotation. */
   readonly uid: string | undefined;
   readonly isComplete: boolean;
   /** Not validated yet. */

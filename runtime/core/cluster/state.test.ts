@@ -58,7 +58,7 @@ describe('the PodDisruptionBudget', () => {
     });
   });
 
-  it('is updated if an earlier release let it allow evictions without quorum', () => {
+  it('is updated if it allows evictions without quorum', () => {
     const observed = parseObserved(cluster(3, 'budget 2'));
     assert.ok(observed.budget);
     const { step } = plan({ ...observed, budget: { ...observed.budget, outdated: true } });

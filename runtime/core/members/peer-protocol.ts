@@ -2,7 +2,7 @@
  * Keeps additions and starts from existing volumes apart from the switch to peer TLS. A member without TLS cannot connect
  * to one with it, so it can neither join through such a member nor, as the leader, send it a snapshot.
  */
-import { generatedPeerSecretName, hasPeerURL } from '../../../api/names.ts';
+import { hasPeerURL } from '../../../api/names.ts';
 import { wait } from '../cluster/hold.ts';
 import { RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { Bootstrapped, ClusterState, Slot } from '../cluster/state.ts';
@@ -30,15 +30,9 @@ export const awaitsPeerSwitch = (s: ClusterState, joining: Slot): boolean =>
   !hasOldMembers(s) &&
   s.occupied.some((slot) => !peerURLsOf(s, slot).every((url) => hasSchemeOf(s, joining, url)));
 
-/**
- * A volume from a release that did not record this has no note. That release generated no certificates, so a backup
- * tool's copy of its volume is known to lack peer TLS if the spec names none.
- */
-const hasServedWithTls = ({ observed }: ClusterState, { volume, member }: Slot): boolean => {
-  const secretName = member.spec.tls?.peer?.secretName;
-  const predatesTls = volume?.unserved === 'recreated' && secretName === generatedPeerSecretName(observed.cluster);
-  return volume?.peerTls ?? (secretName !== undefined && !predatesTls);
-};
+/** The spec is assumed to apply to a volume whose protocol is unknown. */
+const hasServedWithTls = ({ volume, member }: Slot): boolean =>
+  volume?.peerTls ?? member.spec.tls?.peer?.secretName !== undefined;
 
 /**
  * Whether the member list on the volumes has https URLs, if the spec says otherwise and no current revision does. The
@@ -47,7 +41,7 @@ const hasServedWithTls = ({ observed }: ClusterState, { volume, member }: Slot):
 export const volumesUsePeerTls = (s: ClusterState): boolean | undefined => {
   const served = s.occupied.filter(({ volume }) => volume?.memberID !== undefined);
   if (s.quorum === undefined || s.quorum.status.servedSettings !== undefined || served.length === 0) return undefined;
-  const usesTls = served.some((slot) => hasServedWithTls(s, slot));
+  const usesTls = served.some(hasServedWithTls);
   const specs = [s.quorum.spec, ...s.slots.map(({ member }) => member.spec)];
   return specs.every(({ tls }) => (tls?.peer !== undefined) === usesTls) ? undefined : usesTls;
 };

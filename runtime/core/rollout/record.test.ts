@@ -38,7 +38,7 @@ const GOLD = { tier: 'gold' };
 const RELABELLED: Member = { labels: GOLD, pod: { wasRelabelled: true } };
 const relabelled = (setup: Setup): Setup => ({ update: 'none', labels: GOLD, metadataTrial: PASSED, ...setup });
 const PROMOTED = { servedLabels: GOLD, served: { previousMetadata: { labels: {}, annotations: {} } } };
-/** As a release left it that did not record labels. */
+/** The current revision has no record of its labels yet. */
 const unrecorded = (setup: Setup): Setup => ({
   update: 'none',
   served: { metadata: undefined },

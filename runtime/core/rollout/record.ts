@@ -80,7 +80,7 @@ const withInPlaceChanges = (s: ClusterState, served: ServedSettings): ServedSett
   if (metadata.metadata === undefined) return served;
   const spec = observed.members.find((member) => !member.deleting && member.restartHash === served.restartHash)?.spec;
   if (spec === undefined) {
-    // An earlier release recorded neither field, and its helper Pods had the spec's patches.
+    // Helper Pods follow the spec until the metadata is recorded (see withServedSettings), so that is what they last had.
     const { helperTemplate } = served.metadata === undefined ? (observed.members[0]?.spec ?? {}) : served;
     return omitUndefined({ ...served, ...metadata, helperTemplate }) as ServedSettings;
   }

@@ -134,7 +134,7 @@ table('a member is resized', (s) => (resizeInPlace.evaluate(s) as { resources?: 
     undefined,
   ],
   'not while it does not serve': [resizing(SMALL, LARGE, {}, { is: 'unready' }), undefined],
-  'not if it predates the hash of the other settings': [resizing(SMALL, LARGE, {}, NO_HASH), undefined],
+  'not without the hash of the other settings': [resizing(SMALL, LARGE, {}, NO_HASH), undefined],
   'not out of BestEffort': [resizing({}, SMALL), undefined],
   'not into Guaranteed': [resizing(BOTH, { limits: BOTH.limits }), undefined],
   'up while another member is down': [resizing(SMALL, LARGE, DOWN), LARGE],

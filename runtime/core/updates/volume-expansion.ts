@@ -60,7 +60,7 @@ export const expansionFailure = (s: ClusterState, slot: Slot): string | undefine
   const { volume } = slot;
   if (volume === undefined || !isExpanding(slot)) return undefined;
   const { type, message } = volume.resize ?? {};
-  // An expansion that an older operator version requested has no timestamp and counts as overdue.
+  // An expansion without a timestamp, such as one that a user requested, counts as overdue.
   const isOnTime = s.observed.now - (volume.resizeRequestedAt ?? 0) < EXPANSION_TIMEOUT_MS;
   if (isOnTime && !hasFailed(slot)) return undefined;
   const state = `volume ${volume.name} has ${volume.capacity} of the requested ${volume.requested}`;

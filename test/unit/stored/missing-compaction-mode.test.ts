@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EtcdMemberOptions, EtcdMemberSpec } from '../../../api/generated/etcdmember.gen.ts';
 import { restartRelevantSpec } from '../../../api/restart-part.ts';
-import { parseObserved } from '../../../test/simulated/scenarios/notation.ts';
-import { plan } from '../plan.ts';
+import { plan } from '../../../runtime/core/plan.ts';
+import { parseObserved } from '../../simulated/scenarios/notation.ts';
 
 const MODE = /^auto-compaction-mode: "periodic"\n/m;
 
@@ -35,7 +35,7 @@ describe('a member of etcd 3.5 without a compaction mode', () => {
     assert.match(step.pods[0]?.config ?? '', MODE);
   });
 
-  test('restarts when a number of hours is rewritten as a duration, as docs/guides/upgrading-etcd.md advises', () => {
+  test('restarts when a number of hours is rewritten as a duration, as docs/reference/older-objects.md advises', () => {
     const template = { metadata: {}, spec: { containers: [] } };
     const part = (options: EtcdMemberOptions) =>
       restartRelevantSpec({ version: '3.5.35', options, template } as unknown as EtcdMemberSpec);
