@@ -149,7 +149,7 @@ find_objects crd "$clusters"
 if [ -n "$found" ]; then
   get crd "$clusters" --output='jsonpath={.metadata.ownerReferences[*].kind}'
   [ "$found" = CompositeResourceDefinition ] ||
-    fail "cozystack/etcd-operator has run in this cluster; to replace it, see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/migration.md"
+    fail "cozystack/etcd-operator has run in this cluster; to replace it, see https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/from-cozystack-operator.md"
   find_objects deployments --all-namespaces \
     --field-selector=metadata.name=etcd-operator-runtime,metadata.namespace!=etcd-operator-system
   [ -n "$found" ] || find_objects configurations.pkg.crossplane.io --selector=app.kubernetes.io/part-of=etcd-operator

@@ -1,5 +1,5 @@
 # Continuous backup to Azure Blob Storage without a key. For the cloud's side, and for Cloud Storage and S3, see
-# docs/guides/platforms.md.
+# docs/guides/workload-identity.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,6 +1,6 @@
 # A manifest for cozystack/etcd-operator, where this API comes from, with every field that its charts set. It works here
 # unchanged, but some edits that had no effect on running members there do take effect here. See
-# docs/guides/migration.md.
+# docs/guides/from-cozystack-operator.md.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdCluster
 metadata:

@@ -1,5 +1,5 @@
 # Returns the running cluster "demo" to a point in time from its continuous backup, discarding all later writes. The
-# operator verifies the data before it touches the cluster. See docs/guides/continuous-backup.md.
+# operator verifies the data before it touches the cluster. See docs/guides/point-in-time.md.
 apiVersion: etcd-operator.cozystack.io/v1alpha2
 kind: EtcdRestore
 metadata:

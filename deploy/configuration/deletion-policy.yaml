@@ -21,7 +21,7 @@ spec:
     - expression: has(request.options.propagationPolicy) && request.options.propagationPolicy == 'Orphan'
       message: >-
         every EtcdCluster would be deleted with this Configuration. To keep them, delete it with --cascade=orphan:
-        https://github.com/etcd-operator/etcd-operator/blob/main/docs/getting-started/installation.md#uninstalling
+        https://github.com/etcd-operator/etcd-operator/blob/main/docs/guides/uninstalling.md
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -6,7 +6,6 @@
 import { LABELS } from '../../api/names.ts';
 import type { ReasonWith } from '../../api/reason-traits.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { ARCHIVE_GUIDE } from '../cluster/archive.ts';
 import {
   type ActionBuilder,
   bringNodesBack,
@@ -91,7 +90,8 @@ const SPACE = 'docs/runbooks/database-full.md';
 const CERT_MANAGER = 'docs/guides/cert-manager.md';
 const QUORUM_LOSS = 'docs/runbooks/quorum-loss.md';
 const RESTORES = 'docs/reference/restores.md#troubleshooting';
-const ROTATION = 'docs/guides/rotation.md';
+const CA_ROTATION = 'docs/guides/rotating-ca.md';
+const CREDENTIALS = 'docs/runbooks/credentials-rejected.md';
 const SNAPSHOTS = 'docs/reference/snapshots.md';
 const RECOVERY_STUCK = 'docs/runbooks/recovery-stuck.md';
 const UNEXPECTED_MEMBERS = 'docs/runbooks/unexpected-members.md';
@@ -180,7 +180,7 @@ const GROUPS = [
   },
   { reasons: ['ReplacementHeld'], suggest: watch, page: 'docs/guides/replacing-members.md' },
   { reasons: ['Downgrading'], suggest: watch, page: `${UPGRADES}#how-a-downgrade-works` },
-  { reasons: ['CaChanging'], suggest: watch, page: `${ROTATION}#rotating-a-ca` },
+  { reasons: ['CaChanging'], suggest: watch, page: CA_ROTATION },
   {
     reasons: ['VolumeLost', 'VolumeEmpty', 'DataCorrupt', 'MemoryLost'],
     suggest: waitForRepair,
@@ -582,7 +582,7 @@ const GROUPS = [
   {
     reasons: ['ArchiveTargetUnavailable'],
     suggest: unlessStartingFromBackups(chooseAnotherTarget),
-    page: ARCHIVE_GUIDE,
+    page: 'docs/guides/point-in-time.md#the-target-is-refused',
   },
 
   // Certificates and passwords
@@ -594,9 +594,9 @@ const GROUPS = [
   {
     reasons: ['CertificateNotYetValid', 'SanMissing', 'UsageMissing', 'CommonNameNotAllowed', 'TLSHandshakeFailed'],
     suggest: combine(checkCertManager, showSecretRefs),
-    page: ROTATION,
+    page: CREDENTIALS,
   },
-  { reasons: ['SecretMissing'], suggest: combine(showSecretRefs, checkCertManager), page: ROTATION },
+  { reasons: ['SecretMissing'], suggest: combine(showSecretRefs, checkCertManager), page: CREDENTIALS },
   { reasons: ['ServerCertificateIsRoot'], suggest: showSecretRefs, page: 'docs/guides/authentication.md' },
   { reasons: ['CertificateNotIssued'], suggest: describeCertificates, page: CERT_MANAGER },
   { reasons: ['CertManagerNotInstalled'], suggest: installCertManager, page: CERT_MANAGER },
@@ -614,7 +614,7 @@ const GROUPS = [
       'PasswordHasStrayCharacters',
     ],
     suggest: showSecretRefs,
-    page: ROTATION,
+    page: CREDENTIALS,
   },
   {
     reasons: ['AuthCredentialsRejected'],
@@ -624,12 +624,13 @@ const GROUPS = [
         ? resetRootPassword(subject, kubectl)
         : []),
     ],
-    page: ROTATION,
+    page: CREDENTIALS,
   },
-  { reasons: ['AuthNotEnforced', 'TLSNotEnforced'], suggest: combine(watch, showSecretRefs), page: ROTATION },
-  { reasons: ['SecretUnread'], suggest: combine(showSecretRefs, checkOperator), page: ROTATION },
-  { reasons: ['UserSecretsOutdated'], suggest: watch, page: ROTATION },
-  { reasons: ['AuthRequiredNotConfigured'], suggest: decideAboutAuth, page: ROTATION },
+  { reasons: ['AuthNotEnforced'], suggest: combine(watch, showSecretRefs), page: 'docs/guides/authentication.md' },
+  { reasons: ['TLSNotEnforced'], suggest: combine(watch, showSecretRefs), page: 'docs/guides/changing-tls.md' },
+  { reasons: ['SecretUnread'], suggest: combine(showSecretRefs, checkOperator), page: CREDENTIALS },
+  { reasons: ['UserSecretsOutdated'], suggest: watch, page: CA_ROTATION },
+  { reasons: ['AuthRequiredNotConfigured'], suggest: decideAboutAuth, page: CREDENTIALS },
 ] as const satisfies readonly Group[];
 
 type Grouped = (typeof GROUPS)[number]['reasons'][number];

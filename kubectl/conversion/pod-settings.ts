@@ -1,12 +1,12 @@
 /**
  * What becomes of the settings of a Pod, whether they come from chart values, another operator's manifest or a running
- * StatefulSet. docs/guides/converting.md has the same in a table.
+ * StatefulSet. docs/reference/converted-settings.md has the same in a table.
  */
 import { CONTAINER, PORTS } from '../../api/names.ts';
 import type { Json } from '../util/fields.ts';
 import { DROPPED, TOOL_KEYS, type Warn } from './manifest.ts';
 
-const PATCH = 'see docs/guides/converting.md#where-settings-go';
+const PATCH = 'see docs/reference/converted-settings.md';
 
 /** Fields that the spec lacks, but that an EtcdPolicy may patch into the members' Pods. */
 export const PATCHABLE_FIELDS = [

@@ -61,7 +61,7 @@ const accountOf = ({ namespace, account }: ObservedDeployment): string =>
 
 const DEFAULT_ACCOUNT = 'system:serviceaccount:crossplane-system:crossplane';
 const ACCOUNT_TODO =
-  'set the chart values crossplane.namespace and crossplane.serviceAccount: docs/getting-started/installation.md#what-can-differ-in-your-cluster';
+  'set the chart values crossplane.namespace and crossplane.serviceAccount: docs/reference/installation.md#what-can-differ-in-your-cluster';
 
 /**
  * The admission policy allows only one Crossplane account to write EtcdMembers. Undefined if either account is unknown.
@@ -152,7 +152,7 @@ const domainCheck = ({ domain }: ObservedPrerequisites, operator: ObservedOperat
       ? good(found)
       : warning(
           `the cluster domain is ${found}, but certificates are issued for ${set}`,
-          `remove the chart value clusterDomain, or set it to ${found}. See docs/getting-started/installation.md#what-can-differ-in-your-cluster`,
+          `remove the chart value clusterDomain, or set it to ${found}. See docs/reference/installation.md#what-can-differ-in-your-cluster`,
         );
   });
 

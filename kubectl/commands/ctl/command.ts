@@ -27,7 +27,7 @@ const needsPassword = (quorum: EtcdQuorum, name: string): boolean => {
   if (quorum.status?.authEnabled !== true) return false;
   if (quorum.spec.auth?.enabled === true) return true;
   throw new CommandError(
-    `${name} has authentication enabled but no spec.auth, so the root password is unknown. See docs/guides/rotation.md`,
+    `${name} has authentication enabled but no spec.auth, so the root password is unknown. See docs/runbooks/credentials-rejected.md`,
   );
 };
 

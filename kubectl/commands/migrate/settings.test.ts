@@ -181,7 +181,7 @@ test('admits to the metrics port whoever could read the metrics without TLS, and
 });
 
 test('an EtcdPolicy can set what the warnings and the guide say it can', async () => {
-  const guide = await readFile(join(import.meta.dirname, '../../../docs/guides/converting.md'), 'utf8');
+  const guide = await readFile(join(import.meta.dirname, '../../../docs/reference/converted-settings.md'), 'utf8');
   for (const field of PATCHABLE_FIELDS) assert.ok(guide.includes(`\`${field}\``), field);
   const operations = [
     ...PATCHABLE_FIELDS.map((field) => ({ path: field, value: field === 'initContainers' ? [{ name: 'a' }] : 'a' })),

@@ -79,7 +79,7 @@ const NOTHING: Simulated = { waitsFor: [], steps: [], objects: [] };
 
 /** Certificates are not validated, because most users cannot read Secrets and a new one may not exist yet. */
 const CERTIFICATES =
-  'certificates are not checked. Members wait for valid ones, and restart two more times if the CA changes: see docs/guides/rotation.md#rotating-a-ca';
+  'certificates are not checked. Members wait for valid ones, and restart two more times if the CA changes: see docs/guides/rotating-ca.md';
 
 const REVERTS = 'this reverts the incomplete expansion. Volumes that have already grown keep their size';
 

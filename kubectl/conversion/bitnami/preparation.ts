@@ -1,7 +1,6 @@
 /** How a release must start etcd before its members can be taken over. */
 
-export const PREPARATION =
-  'Prepare the release first, in the order given in docs/guides/migrate-command.md#preparing-a-bitnami-release';
+export const PREPARATION = 'Prepare the release first, in the order given in docs/guides/preparing-bitnami.md';
 
 /** etcd logs the values of the ETCD_* variables that it does not know. */
 const UNSET_PASSWORD = /^(\S*\/)?env -u ETCD_ROOT_PASSWORD /;

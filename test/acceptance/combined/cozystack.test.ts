@@ -1,5 +1,5 @@
 /**
- * The examples of docs/guides/cozystack.md. Cozystack, Kamaji and the VerticalPodAutoscaler are not installed, so these
+ * The examples of the guides to Cozystack and Kamaji. Cozystack, Kamaji and the VerticalPodAutoscaler are not installed, so these
  * tests make the same requests to Kubernetes and etcd.
  */
 import assert from 'node:assert/strict';

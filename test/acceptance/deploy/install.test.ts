@@ -1,5 +1,5 @@
 /**
- * Tests each method in docs/getting-started/installation.md on a fresh cluster: install, uninstall while keeping the
+ * Tests each documented installation method on a fresh cluster: install, uninstall while keeping the
  * data, and reinstall.
  */
 import assert from 'node:assert/strict';
@@ -18,12 +18,13 @@ import { expectRejection, type TestNamespace, withDiagnostics } from '../../e2e/
 import { down } from '../../tools/cluster/lifecycle.ts';
 import { freshCluster, onlyLocal, publishThisCommit, releaseDirectory, timeout } from '../support/releases.ts';
 
-const page = await readFile(join(root, 'docs/getting-started/installation.md'), 'utf8');
+const PAGES = ['getting-started/installation.md', 'getting-started/installation-methods.md', 'guides/uninstalling.md'];
+const pages = (await Promise.all(PAGES.map((page) => readFile(join(root, 'docs', page), 'utf8')))).join('\n');
 
-/** Runs the first command block after the given text on the page, appending `extraArgs` to its last command. */
+/** Runs the first command block after the given text on the pages, appending `extraArgs` to its last command. */
 async function runDocumentedCommands({ cluster }: TestNamespace, marker: string, extraArgs = ''): Promise<void> {
-  const [, commands] = /```console\n(.*?)```/s.exec(page.split(marker)[1] ?? '') ?? [];
-  assert.ok(commands, `docs/getting-started/installation.md has commands after "${marker}"`);
+  const [, commands] = /```console\n(.*?)```/s.exec(pages.split(marker)[1] ?? '') ?? [];
+  assert.ok(commands, `one of ${PAGES.join(', ')} has commands after "${marker}"`);
   await run(['sh', '-ec', `${commands.trimEnd()} ${extraArgs}`], {
     cwd: releaseDirectory,
     env: cluster.env,

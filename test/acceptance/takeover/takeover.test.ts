@@ -71,7 +71,7 @@ const takeOver = async (
   });
 };
 
-/** Keeps the DNS names of the old Pods working, as described in docs/guides/migration.md. */
+/** Keeps the DNS names of the old Pods working, as described in docs/guides/takeover.md. */
 const keepOldPodNames = async (ns: TestNamespace): Promise<void> => {
   const address = (await ns.get(allKinds.services, 'prod-client'))?.spec?.clusterIP;
   await ns.apply({

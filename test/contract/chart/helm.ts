@@ -25,7 +25,7 @@ export const connectionFlags = (server: ApiServer): string[] => [
   ...['--qps=1000', '--burst-limit=1000'],
 ];
 
-/** The arguments of the command in docs/getting-started/installation.md, without `--wait`, because no controller runs in these tests. */
+/** The arguments of the command in docs/getting-started/installation-methods.md, without `--wait`, because no controller runs in these tests. */
 export const INSTALL = ['upgrade', '--install', name, chart, '--create-namespace', '--take-ownership'] as const;
 
 /** The stderr of a command that is expected to fail. */

@@ -1,6 +1,6 @@
 /**
  * Evaluates our objects with the libraries that Flux's controllers use, and checks the results against
- * docs/guides/gitops.md, using the expressions recommended there.
+ * docs/guides/flux.md, using the expressions recommended there.
  */
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
@@ -22,14 +22,14 @@ type Expressions = { readonly kind: string; readonly failed: string; readonly cu
 /** The status that Flux computes for an object, with and without the expressions for its kind. */
 type Verdict = { readonly expressed: string; readonly plain: string };
 
-const page = await readFile(join(root, 'docs/guides/gitops.md'), 'utf8');
+const page = await readFile(join(root, 'docs/guides/flux.md'), 'utf8');
 const [, manifest = ''] = /```yaml\n(apiVersion: kustomize[\s\S]*?)```/.exec(page) ?? [];
 const { spec } = parse(manifest) as { spec: { healthCheckExprs: Expressions[] } };
 
 /** Flux's status for each Argo CD health check fixture of this kind, keyed by file name. */
 const evaluateFixtures = async (kind: string): Promise<Record<string, Verdict>> => {
   const expressions = spec.healthCheckExprs.find((listed) => listed.kind === kind);
-  assert.ok(expressions, `docs/guides/gitops.md has no expressions for ${kind}`);
+  assert.ok(expressions, `docs/guides/flux.md has no expressions for ${kind}`);
   const files = (await readdir(join(healthChecksDirectory, kind, 'testdata'))).sort();
   const objects = await Promise.all(
     files.map((file) => readYaml<LiveObject>(healthChecksDirectory, kind, 'testdata', file)),
@@ -39,7 +39,7 @@ const evaluateFixtures = async (kind: string): Promise<Record<string, Verdict>> 
   return Object.fromEntries(files.map((file, index) => [file.replace('.yaml', ''), verdicts[index] as Verdict]));
 };
 
-/** The rows of the table in docs/guides/gitops.md that compares Argo CD with Flux, each with an object in that state. */
+/** The rows of the table in docs/reference/gitops-health.md that compares Argo CD with Flux, each with an object in that state. */
 const STATES = {
   'was just applied': 'applied',
   'is bootstrapping': 'forming',
@@ -51,7 +51,7 @@ const STATES = {
   'has `spec.suspend` and no pending change': 'suspended',
   'serves, but needs your decision': 'rollout-held',
   'has a rejected spec': 'upgrade-refused',
-  'cannot run with a [bad commit](failed-changes.md)': 'rollout-failed',
+  'cannot run with a [bad commit](../guides/failed-changes.md)': 'rollout-failed',
   'has lost one of three nodes': 'node-lost',
   'has lost quorum, and offers a recovery': 'quorum-lost',
   'has no healthy backup': 'backup-failed',
@@ -59,7 +59,7 @@ const STATES = {
 
 before(() => ensureBuilds([builds.fluxStatus]));
 
-test('docs/guides/gitops.md lists the Argo CD and Flux status of each cluster state', async () => {
+test('docs/reference/gitops-health.md lists the Argo CD and Flux status of each cluster state', async () => {
   const verdicts = await evaluateFixtures('EtcdCluster');
   const rows = await Promise.all(
     Object.entries(STATES).map(async ([state, file]) => {
@@ -69,7 +69,8 @@ test('docs/guides/gitops.md lists the Argo CD and Flux status of each cluster st
       return `| ${state} | \`${status}\` | \`${verdicts[file]?.expressed}\` |`;
     }),
   );
-  const [, written = ''] = /\| The cluster \| Argo CD \| Flux \|\n\|---\|---\|---\|\n((?:\|.*\n)+)/.exec(page) ?? [];
+  const health = await readFile(join(root, 'docs/reference/gitops-health.md'), 'utf8');
+  const [, written = ''] = /\| The cluster \| Argo CD \| Flux \|\n\|---\|---\|---\|\n((?:\|.*\n)+)/.exec(health) ?? [];
   assert.deepEqual(written.trimEnd().split('\n'), rows);
 });
 

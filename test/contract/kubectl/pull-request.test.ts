@@ -1,4 +1,4 @@
-/** Runs the pull request job of docs/guides/gitops.md with the bundled plugin, outside the checkout. */
+/** Runs the pull request job of docs/guides/pull-requests.md with the bundled plugin, outside the checkout. */
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -15,8 +15,7 @@ import { root } from '../../../scripts/release/bundle.ts';
 import { bundlePlugin } from '../../../scripts/release/plugin.ts';
 import { schemaArchive, schemaArchiveName } from '../../../scripts/release/schema-archive.ts';
 
-const page = await readFile(join(root, 'docs/guides/gitops.md'), 'utf8');
-const section = page.slice(page.indexOf('## Check a pull request'));
+const page = await readFile(join(root, 'docs/guides/pull-requests.md'), 'utf8');
 
 let directory: string;
 
@@ -38,7 +37,7 @@ const shell = (script: string) => {
 };
 
 const runJob = () => {
-  const { steps } = parse(/```yaml\n(.*?)```/s.exec(section)?.[1] ?? '').jobs.etcd as { steps: { run?: string }[] };
+  const { steps } = parse(/```yaml\n(.*?)```/s.exec(page)?.[1] ?? '').jobs.etcd as { steps: { run?: string }[] };
   return shell(['rm -rf plugin', ...steps.flatMap(({ run }) => run ?? [])].join('\n'));
 };
 
@@ -65,11 +64,11 @@ test('the job passes a valid manifest, and prints the error on the page for an i
   const { status, stdout } = runJob();
   assert.equal(status, 1);
   const [error = ''] = /spec\.storage\.growUpTo.*/.exec(stdout) ?? [];
-  assert.ok(error !== '' && section.includes(error), stdout);
+  assert.ok(error !== '' && page.includes(error), stdout);
 });
 
 test("Crossplane's CLI validates with the archive's definitions", async () => {
-  const [command = ''] = /^crossplane resource validate .*/m.exec(section) ?? [];
+  const [command = ''] = /^crossplane resource validate .*/m.exec(page) ?? [];
   await commit({});
   assert.equal(shell(command).status, 0);
   await commit({ storage: { size: '8Gi', growUpTo: '1Gi' } });
@@ -79,7 +78,7 @@ test("Crossplane's CLI validates with the archive's definitions", async () => {
 });
 
 test('the JSON Schema on the page accepts a manifest and rejects a misspelt field', async () => {
-  const [, path = ''] = /\$schema=(\S+)/.exec(section) ?? [];
+  const [, path = ''] = /\$schema=(\S+)/.exec(page) ?? [];
   const schema = JSON.parse(await readFile(join(directory, 'repository/etcd', path), 'utf8'));
   const validate = new Ajv({ strict: false, validateFormats: false, logger: false }).compile(schema);
   assert.equal(validate(manifest({ resources: { limits: { cpu: 1, memory: '1Gi' } } })), true);

@@ -1,4 +1,4 @@
-/** The steps of docs/guides/migration.md. */
+/** The steps of docs/guides/takeover.md. */
 import type { EtcdCluster } from '../../../api/generated/etcdcluster.gen.ts';
 import { LABELS, ROLE_VOTER } from '../../../api/names.ts';
 import type { KubeObject } from '../../../runtime/ports/kube.ts';

@@ -1,5 +1,5 @@
 /**
- * Simulates a backup tool such as Velero, set up as docs/guides/platforms.md says. Objects come back without their UID,
+ * Simulates a backup tool such as Velero, set up as docs/guides/velero.md says. Objects come back without their UID,
  * owners and status, and volumes as copies of their files.
  */
 import { randomUUID } from 'node:crypto';

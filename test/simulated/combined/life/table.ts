@@ -48,7 +48,7 @@ export const SIMULATED_FEATURES = {
       reinstallTwice: completes(['adoption', 'end']),
       namespaceLost: asks(['adoption', 'end']),
       namespaceRestored: completes(['adoption', 'end'], ['replacement', 'firstRemoval']),
-      // A copy is recognized by its volumes, which adopted members do not have. docs/guides/migration.md states the limit.
+      // A copy is recognized by its volumes, which adopted members do not have. docs/reference/takeovers.md states the limit.
       namespaceCopied: asks(['replacement', 'secondLearner']),
       detach: completes(['adoption', 'end']),
       operatorRestart: testedIn('simulated/takeover/adoption.crashes.ts', 'replaces all adopted members'),

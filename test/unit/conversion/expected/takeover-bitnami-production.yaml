@@ -12,7 +12,7 @@
 # Values: disasterRecovery became spec.backup. After a quorum loss, a snapshot is restored only when you confirm it.
 # Values: disasterRecovery.pvc is reused, so PersistentVolumeClaim snapshots must exist and be writable by the new snapshot Pods.
 # Values: startFromSnapshot was dropped, because a takeover keeps the current data.
-# Values: command is not set, so the chart's script re-adds members that the takeover removes. Prepare the release first, in the order given in docs/guides/migrate-command.md#preparing-a-bitnami-release.
+# Values: command is not set, so the chart's script re-adds members that the takeover removes. Prepare the release first, in the order given in docs/guides/preparing-bitnami.md.
 # Values: image.registry has no equivalent and was dropped; members run the upstream etcd image. To pull it from a mirror, set spec.image.repository.
 # Values: service has no equivalent and was dropped; clients use the operator's Service on port 2379. For a LoadBalancer or NodePort, set spec.externalService.
 # Values: networkPolicy.allowExternalEgress has no equivalent and was dropped; the members' outgoing connections are unrestricted unless you add a NetworkPolicy.

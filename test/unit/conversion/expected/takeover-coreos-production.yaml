@@ -9,7 +9,7 @@
 # EtcdCluster vault: spec.pod.etcdEnv[ETCD_PEER_CERT_ALLOWED_CN] was dropped, so the new cluster lacks this protection unless spec.tls and spec.auth provide it.
 # EtcdCluster vault: spec.pod.affinity selected the old Pods by labels that members lack, and now selects the members of vault-new.
 # EtcdCluster vault: spec.pod.busyboxImage has no equivalent and was dropped.
-# EtcdCluster vault: spec.pod.securityContext was dropped; members run as a non-root user under the restricted Pod Security Standard. For other user IDs, see docs/guides/converting.md#where-settings-go.
+# EtcdCluster vault: spec.pod.securityContext was dropped; members run as a non-root user under the restricted Pod Security Standard. For other user IDs, see docs/reference/converted-settings.md.
 # EtcdBackup hourly: spec.s3.path no longer names the file: snapshots are stored under backups/vault/NAMESPACE/CLUSTER/.
 # EtcdBackup hourly: spec.s3.awsSecret cannot be reused, because it holds AWS configuration files. Create a Secret aws-keys with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 # EtcdBackup hourly: spec.backupPolicy.timeoutInSecond has no equivalent and was dropped.
