@@ -88,6 +88,19 @@ type Labels = Readonly<Record<string, string>>;
 /** The labels that only the old Pods have, and the user's, which the new Pods get too. */
 export type PodLabels = { readonly old: Labels; readonly kept: Labels | undefined };
 
+const COUNTS = ['maxSkew', 'minDomains', 'weight', 'tolerationSeconds'];
+
+/** Scheduling rules are copied whole, so a quoted number would reach the API server, which rejects it. */
+const unquoteCounts = (value: unknown, key = ''): unknown => {
+  if (typeof value === 'string') return COUNTS.includes(key) && /^\d{1,15}$/.test(value) ? Number(value) : value;
+  if (isList(value)) return value.map((item) => unquoteCounts(item));
+  // A label can have any name, and its value is always a string.
+  if (!isRecord(value) || key === 'matchLabels') return value;
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, unquoteCounts(inner, name)]));
+};
+
+export const convertTolerations = ({ take }: Reader, path: string): unknown => unquoteCounts(take(path, isList));
+
 /** Takes scheduling rules. Those that select the old Pods by labels that members lack would silently stop working. */
 export const convertRules = (
   { take, warn, reject, to }: OldCluster,
@@ -114,7 +127,7 @@ export const convertRules = (
   const rules = take(path, is);
   return (
     rules &&
-    JSON.parse(JSON.stringify(rules), (key, value) => {
+    JSON.parse(JSON.stringify(unquoteCounts(rules)), (key, value) => {
       if (key !== 'labelSelector') return value;
       if (isSelector(value)) return convertSelector(value);
       return reject(

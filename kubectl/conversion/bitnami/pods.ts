@@ -1,6 +1,13 @@
 /** Converts the chart's values for the resources, placement and metadata of Pods. */
 import { isList, isRecord, isString } from '../../util/fields.ts';
-import { buildMemberAffinity, convertResources, convertRules, type OldCluster, type PodLabels } from '../members.ts';
+import {
+  buildMemberAffinity,
+  convertResources,
+  convertRules,
+  convertTolerations,
+  type OldCluster,
+  type PodLabels,
+} from '../members.ts';
 import { convertPodMetadata } from '../pod-settings.ts';
 import { isBlank, type Json, nonEmpty } from '../reader.ts';
 
@@ -87,7 +94,7 @@ export const convertPodSettings = (old: OldCluster, chartLabels: PodLabels['old'
     affinity: convertAffinity(old, labels),
     topologySpreadConstraints: convertRules(old, 'topologySpreadConstraints', isList, labels),
     nodeSelector: takeStrings('nodeSelector'),
-    tolerations: take('tolerations', isList),
+    tolerations: convertTolerations(old, 'tolerations'),
     priorityClassName: take('priorityClassName', isString),
     imagePullSecrets: convertPullSecrets(old),
     additionalMetadata: nonEmpty({ labels: common, annotations: takeStrings('commonAnnotations') }),

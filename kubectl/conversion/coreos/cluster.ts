@@ -3,7 +3,7 @@
 import { DEFAULT_IMAGE_REPOSITORY } from '../../../api/names.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { isBoolean, isList, isRecord, isString } from '../../util/fields.ts';
+import { isBoolean, isRecord, isString } from '../../util/fields.ts';
 import { convertFlags, readEnvironment } from '../flags.ts';
 import { limitReplicas } from '../manifest.ts';
 import {
@@ -11,6 +11,7 @@ import {
   checkNewName,
   convertResources,
   convertRules,
+  convertTolerations,
   convertVersion,
   DEFAULT_SIZE,
   type OldCluster,
@@ -45,7 +46,7 @@ const convertPod = (old: OldCluster): Json => {
   return {
     affinity: affinity ?? (spreads ? { podAntiAffinity: buildMemberAffinity(to, true) } : undefined),
     nodeSelector: takeStrings('spec.pod.nodeSelector'),
-    tolerations: take('spec.pod.tolerations', isList),
+    tolerations: convertTolerations(old, 'spec.pod.tolerations'),
     priorityClassName: take('spec.pod.priorityClassName', isString),
     podMetadata: convertPodMetadata(
       { labels, annotations: takeStrings('spec.pod.annotations') },

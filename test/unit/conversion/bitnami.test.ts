@@ -22,6 +22,11 @@ const CASES: readonly (readonly [behaviour: string, values: string, output: RegE
     'command: [env, -u, ETCD_ROOT_PASSWORD, etcd, --log-level=warn]',
     /^(?!.*--u\b).*logLevel: warn/s,
   ],
+  [
+    'reads quoted numbers in scheduling rules, but not in labels',
+    `${spread('{weight: "2"}').replace('maxSkew: 1', 'maxSkew: "1"')}\ntolerations: [{key: a, value: "3", tolerationSeconds: "60"}]`,
+    /maxSkew: 1\n.*weight: "2"\n.*value: "3"\n +tolerationSeconds: 60\n/s,
+  ],
   ['follows nameOverride', 'nameOverride: kv', /service: shop-kv-headless\n/, { takeover: true }],
   ['guesses no version that a takeover would upgrade to', '{}', /version: 3\.5\./, { takeover: true }],
   ['keeps the minor version of a rolling tag', 'image: {tag: 3.5}', /version: 3\.5\./],
