@@ -38,6 +38,14 @@ describe('the parser rejects, with the line and advice,', () => {
     assert.equal(parse(`a: ${half}\n---\na: ${half}`).length, 2);
     assert.equal(parse(JSON.stringify({ a: half, b: half }))[0]?.place(['b']), 'f:1');
   });
+
+  it('a short YAML document with too many tokens, whether or not it is well-formed', () => {
+    const message = /^f:2: .* limit of 250000 keys, values and punctuation marks\. .*-o json/;
+    for (const dense of [']'.repeat(2 ** 19), `[${'a,'.repeat(2 ** 18)}]`])
+      assert.throws(() => parse(`a: 1\n---\n${dense}`), { message });
+    assert.equal(parse(`a: 1\n${' '.repeat(2 ** 19)}\nb: ${'c '.repeat(2 ** 18)}`).length, 1);
+    assert.equal(parse(JSON.stringify({ a: Array(2 ** 17).fill(1), b: 1 }, null, 1))[0]?.place(['b']), 'f:1');
+  });
 });
 
 it('each alias is a separate copy', () => {

@@ -1,11 +1,13 @@
 /** Calls the `yaml` package, and turns its errors and positions into messages with a file and line. */
 import {
+  CST,
   type Document,
   type ErrorCode,
   isMap,
   isNode,
   isScalar,
   isSeq,
+  Lexer,
   LineCounter,
   parseAllDocuments,
   type Tags,
@@ -21,9 +23,27 @@ export type Path = readonly (string | number)[];
 
 /** More than the API server accepts in a request, so only a `List` can be larger. */
 const MAX_DOCUMENT_MIB = 4;
+/**
+ * The parser needs up to a kilobyte for each key, value or punctuation mark. Dense text, such as a run of brackets,
+ * could therefore exhaust the heap well within the size limit.
+ */
+const MAX_TOKENS = 250_000;
 const MAX_ALIASES = 1_000;
 
-const isTooLarge = ({ text }: Section): boolean => text.length > MAX_DOCUMENT_MIB * 2 ** 20;
+/** The lexer keeps nothing in memory, and a document that is too short to reach the limit does not need it. */
+const hasTooManyTokens = (text: string): boolean => {
+  if (text.length < MAX_TOKENS) return false;
+  let count = 0;
+  for (const token of new Lexer().lex(text)) {
+    if (token !== CST.SCALAR && token.trim() !== '' && ++count > MAX_TOKENS) return true;
+  }
+  return false;
+};
+
+const exceededLimit = ({ text }: Section): string | undefined => {
+  if (text.length > MAX_DOCUMENT_MIB * 2 ** 20) return `${MAX_DOCUMENT_MIB} MiB`;
+  return hasTooManyTokens(text) ? `${MAX_TOKENS} keys, values and punctuation marks` : undefined;
+};
 
 /** kubectl reads YAML 1.1, in which `yes` is true and `010` is 8, but without dates and times, and with `0o10`. */
 const kubectlTags = (tags: Tags): Tags => [
@@ -75,13 +95,10 @@ const syntaxError = ({ name, text, firstLine }: Section, line: number, advice: s
 /** The JSON value of the document in a section, or none if there are only comments. */
 export const parseYaml = (section: Section): unknown[] => {
   const { name, firstLine } = section;
-  if (isTooLarge(section)) {
+  const limit = exceededLimit(section);
+  if (limit !== undefined) {
     const advice = 'Split it, or export it with -o json. If it is JSON, correct its syntax.';
-    throw new FileError(
-      name,
-      firstLine,
-      `a YAML document is larger than the limit of ${MAX_DOCUMENT_MIB} MiB. ${advice}`,
-    );
+    throw new FileError(name, firstLine, `a YAML document is larger than the limit of ${limit}. ${advice}`);
   }
   const { documents, lineAt } = compose(section);
   return documents.map((document, index) => {
@@ -120,8 +137,8 @@ export const parseYaml = (section: Section): unknown[] => {
 export const createLineFinder = (section: Section): ((path: Path) => number) => {
   let composed: ReturnType<typeof compose> | undefined;
   return (path) => {
-    if (isTooLarge(section)) return section.firstLine;
-    composed ??= compose(section);
+    // An empty stand-in puts every value of an oversized JSON document on its first line.
+    composed ??= compose(exceededLimit(section) === undefined ? section : { ...section, text: '' });
     let node: unknown = composed.documents[0]?.contents;
     let offset = isNode(node) ? node.range?.[0] : undefined;
     for (const step of path) {
