@@ -126,7 +126,11 @@ export const createDependencies = async (
     state: createProcessState(),
     alarmProbes: [createFreePagesProbe(clock.elapsed), createDataHashProbe(clock.elapsed)],
     hashCheck,
-    nodeTimeouts: { nodeMs: options.nodePatience * 1_000, memoryNodeMs: options.memoryNodePatience * 1_000 },
+    timeouts: {
+      nodeMs: options.nodePatience * 1_000,
+      memoryNodeMs: options.memoryNodePatience * 1_000,
+      soakMs: options.testSoakMs,
+    },
     clusterDomain: readClusterDomain(),
     apiServer: access.server.origin,
     tracing,

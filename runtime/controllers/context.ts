@@ -249,8 +249,8 @@ type Settings = {
   readonly clusterDomain?: string | undefined;
   /** The API server's URL, for span attributes. */
   readonly apiServer?: string | undefined;
-  /** The node failure timeouts. Unset if the defaults apply. */
-  readonly nodeTimeouts?: Timeouts | undefined;
+  /** Unset if the defaults apply. */
+  readonly timeouts?: Timeouts | undefined;
 };
 
 /** Features that keep their own state across clusters. */

@@ -163,7 +163,7 @@ const observeCluster = async (ctx: ControllerContext, cluster: ClusterName, sign
     ...omitUndefined({ unconfirmedMembers }),
     ...(membership.known ? {} : observeRecoverySources(ctx, cluster)),
     ...omitUndefined({ archive, searchPods: await observeSearchPods(ctx, cluster, quorum, members, signal) }),
-    timeouts: ctx.nodeTimeouts,
+    timeouts: ctx.timeouts,
     agentImage: ctx.agentImage,
     ...(restores.length === 0 ? {} : { restores }),
     early,

@@ -1,6 +1,6 @@
 /**
- * `npm run acceptance [-- NAME…]`: runs the full-scale tests that take too long for `npm test`. Each file in this
- * directory has exclusive use of the test cluster.
+ * `npm run acceptance [-- NAME…]`: runs the full-scale tests that take too long for `npm test`.
+ * They run one at a time.
  */
 import { basename } from 'node:path';
 import { Argument, Command } from 'commander';

@@ -1,6 +1,6 @@
 /** The controller's command-line flags. */
 
-import { Command, InvalidArgumentError } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { proxyUrlProblem } from '../../../api/backup/proxy-url.ts';
 import { MAX_SHARDS } from '../../../api/shards.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
@@ -19,6 +19,7 @@ export type Flags = {
   readonly maxRollouts?: number;
   readonly nodePatience: number;
   readonly memoryNodePatience: number;
+  readonly testSoakMs?: number;
   readonly hashCheckInterval: number;
   readonly hashScanInterval: number;
   readonly agentImage?: string;
@@ -138,6 +139,9 @@ export const readFlags = (argv: readonly string[] = process.argv): Flags =>
       'how often members may scan their database for that comparison; 0 turns it off',
       parseSecondsOrOff,
       86_400,
+    )
+    .addOption(
+      new Option('--test-soak-ms <ms>').env('ETCD_OPERATOR_TEST_SOAK_MS').argParser(parsePositiveInteger).hideHelp(),
     )
     .option('--log-level <level>', 'log level: debug, info, warn or error', 'info')
     .action((_, command: Command) => checkStoreProxy(command))

@@ -1,7 +1,7 @@
 /** Tells a CA rotation whether it must still wait for the Secrets of the cluster's EtcdUsers. */
 import type { Secret } from 'kubernetes-types/core/v1.js';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
-import { clientsMs, pendingCaSwitches } from '../../core/certificates/ca-change.ts';
+import { CLIENT_PROPAGATION_MS, pendingCaSwitches } from '../../core/certificates/ca-change.ts';
 import type { Observed, ObservedUserSecrets } from '../../core/cluster/observed.ts';
 import { type ObservedCA, trustBundle } from '../../core/cluster/trust.ts';
 import { summarizeNames } from '../../core/cluster/trust-limits.ts';
@@ -97,7 +97,7 @@ export const observeUserSecrets = (
     const delivery = holders === undefined ? UNKNOWN : check(holders, before?.users);
     const users = delivery.unissued ?? before?.users;
     const times = nextDeliveryTimes(before?.times, delivery, now);
-    const wait = deliveryWait(times, delivery, now, clientsMs({ observed }));
+    const wait = deliveryWait(times, delivery, now, CLIENT_PROPAGATION_MS);
     const left = wait === undefined ? (delivery.outdated ?? []) : [];
     if (left.length > 0 && before?.isReported !== true && quorum?.controllerUID !== undefined) {
       recordEvent(

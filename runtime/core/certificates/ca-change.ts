@@ -45,7 +45,7 @@ export const PURPOSES = {
 } as const satisfies Record<CertificateRole, InUsePurpose>;
 
 /** Time allowed for clients to load a new CA, which is twice what a kubelet takes to update a mounted ConfigMap. */
-const CLIENT_PROPAGATION_MS = 120_000;
+export const CLIENT_PROPAGATION_MS = 120_000;
 /**
  * Debounce delay for Secret changes. Users update several Secrets one after another, and each update on its own would
  * cost a restart.
@@ -97,9 +97,6 @@ const podsRejecting = (s: ClusterState, role: CertificateRole, ca: ObservedCA): 
   return ofClients.some(({ fingerprint }) => fingerprint === ca.fingerprint) ? podsNotTrusting(s, 'client', ca) : [];
 };
 
-export const clientsMs = ({ observed }: CertificateState): number =>
-  observed.timeouts?.clientsMs ?? CLIENT_PROPAGATION_MS;
-
 /**
  * Milliseconds until clients have had enough time to load the most recently added CA. While the Secrets of EtcdUsers
  * do not have it, this is only a lower bound.
@@ -107,7 +104,7 @@ export const clientsMs = ({ observed }: CertificateState): number =>
 const clientPropagationRemainingMs = (s: ClusterState, certificate: ObservedCertificate): number =>
   Math.max(
     s.observed.userSecrets?.[certificate.role]?.recheckMs ?? 0,
-    (inUseRecord(certificate)?.changedAt ?? 0) + clientsMs(s) - s.observed.now,
+    (inUseRecord(certificate)?.changedAt ?? 0) + CLIENT_PROPAGATION_MS - s.observed.now,
   );
 
 /** The controller cannot restart the old members of a takeover to make them trust another CA. */

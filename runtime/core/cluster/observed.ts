@@ -379,8 +379,8 @@ export type Timeouts = {
   readonly nodeMs: number;
   /** For in-memory members. Their data is lost if the machine was off, so a long wait gains nothing. */
   readonly memoryNodeMs: number;
-  /** How long clients are given to pick up a new CA bundle from the cluster's ConfigMap. */
-  readonly clientsMs?: number | undefined;
+  /** How long the first member of a rollout is watched. Only tests shorten it. */
+  readonly soakMs?: number | undefined;
 };
 
 export type PasswordWarning = {

@@ -10,7 +10,7 @@ import { isTerminal, unreadySince } from '../pods/member-predicates.ts';
 import { settingsFailure } from '../pods/settings-failure.ts';
 import { describeWrongVersion, etcdContainer } from './state/revision.ts';
 
-import { type Baseline, isWatched, SOAK_DEADLINE_MS, SOAK_MS, soakEnd, watchedSince } from './state/soak.ts';
+import { type Baseline, isWatched, SOAK_DEADLINE_MS, soakEnd, soakMs, watchedSince } from './state/soak.ts';
 
 /** What a member's own status would report, or something that it does not count as a problem outside a rollout. */
 export type HarmReason = Reason | 'Evicted' | 'Restarted' | 'NotReady';
@@ -82,7 +82,7 @@ const missesSoakDeadline: Check = (s, slot, pod, baseline) => {
   const hasFailed = isWatched(soak, slot)
     ? soak.passed !== true && isOverdue(watchedSince(soak, slot)) && soakEnd(baseline, slot, s.observed) > now
     : isOverdue(pod.resources?.requestedAt) && !slot.serving && couldServe(s, slot);
-  const message = `Pod ${pod.name} has not stayed ready and responsive for ${SOAK_MS / 1_000} seconds in a row`;
+  const message = `Pod ${pod.name} has not stayed ready and responsive for ${soakMs(s.observed) / 1_000} seconds in a row`;
   return hasFailed ? { reason: 'NotReady', message } : undefined;
 };
 

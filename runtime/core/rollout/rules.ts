@@ -32,7 +32,7 @@ import { exceededCpuLimit } from './state/cpu-limit.ts';
 import { findWatched } from './state/experiment.ts';
 import { isOutdated } from './state/revision.ts';
 import { exceedsQuota, soaksUntil } from './state/rollout.ts';
-import { SOAK_MS, servedLongEnoughAt } from './state/soak.ts';
+import { servedLongEnoughAt, soakMs } from './state/soak.ts';
 
 /** Gives a stopped member the settings that it should have now, without waiting for the kubelet's back-off. */
 export const replaceOutdatedPods: Rule<Bootstrapped> = {
@@ -45,7 +45,7 @@ const trustSoaksUntil = (s: Listed): Instant | undefined => {
   const restarted = s.occupied.filter((slot) => slot.serving && !hasOutdatedTrust(s, slot) && !isOutdated(slot));
   if (restarted.length === 0 || !s.occupied.some((slot) => hasOutdatedTrust(s, slot)) || mayNeedRollout(s))
     return undefined;
-  const until = Math.min(...restarted.map((slot) => servedLongEnoughAt(slot, 0)));
+  const until = Math.min(...restarted.map((slot) => servedLongEnoughAt(slot, 0, s.observed)));
   return until > s.observed.now ? until : undefined;
 };
 
@@ -58,7 +58,7 @@ export const waitForCanary: Rule<Listed> = {
     const { rollout, occupied, observed } = s;
     const until = soaksUntil(rollout) ?? trustSoaksUntil(s);
     if (until === undefined) return undefined;
-    const message = `the first member with the new settings has to stay healthy for ${SOAK_MS / 1_000} seconds`;
+    const message = `the first member with the new settings has to stay healthy for ${soakMs(observed) / 1_000} seconds`;
     // A canary that is down may need maintenance, such as a larger volume.
     const isDown = rollout !== undefined && findWatched(rollout, 'update', occupied)?.serving === false;
     const recheckMs = Math.min(until - observed.now, SOAK_RECHECK_MS);

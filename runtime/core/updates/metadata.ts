@@ -10,7 +10,7 @@ import type { MetadataPatch, ObjectName } from '../cluster/steps.ts';
 import { hasSide, pendingSoakEnd } from '../rollout/state/experiment.ts';
 import { type MetadataChange, previousMetadataOf, returnsToPrevious } from '../rollout/state/metadata-change.ts';
 import { isOutdated } from '../rollout/state/revision.ts';
-import { SOAK_MS } from '../rollout/state/soak.ts';
+import { soakMs } from '../rollout/state/soak.ts';
 import type { Metadata } from '../rollout/state/template-metadata.ts';
 import { metadataPatch, metadataRecord } from '../rollout/state/template-metadata.ts';
 
@@ -85,7 +85,7 @@ const volumePatch = (s: ClusterState, { volume, member, serving }: Slot): readon
 const waitForSoak = ({ metadataChange: change, occupied, observed }: ClusterState): Hold | undefined => {
   const until = change?.state === 'Soaking' ? pendingSoakEnd(change, occupied, observed) : undefined;
   if (until === undefined) return undefined;
-  const message = `the first member with the new labels and annotations has to stay healthy for ${SOAK_MS / 1_000} seconds`;
+  const message = `the first member with the new labels and annotations has to stay healthy for ${soakMs(observed) / 1_000} seconds`;
   return { ...wait('RollingOut', message, Math.min(until - observed.now, RETRY_MS)), report: 'Unapplied' };
 };
 

@@ -25,6 +25,7 @@ import {
   discoveredClusterID,
   edit,
   routeToNewMembers,
+  startPredecessor,
   TAKEOVER_WAIT,
   waitForOldMembers,
 } from '../../e2e/support/takeover.ts';
@@ -97,13 +98,20 @@ const keepOldPodNames = async (ns: TestNamespace): Promise<void> => {
 
 describe('a cluster is taken over', () => {
   test(
-    'from cozystack/etcd-operator',
+    'from cozystack/etcd-operator, once its predecessor has stopped',
     inNamespace('from-go', async (ns, t) => {
       const names = await applyCozystackCluster(ns, etcdCluster('prod', { storage }));
       try {
         await using app = await startApplication(ns, 'prod', undefined);
         await ns.kubectl(['annotate', 'etcdcluster', 'prod', 'crossplane.io/paused-']);
+        const stalledWith = (reason: 'ForeignMembers' | 'TakeoverBlocked') =>
+          condition(() => getCluster(ns, 'prod'), 'Stalled', { status: 'True', reason }, TAKEOVER_WAIT);
+        await stalledWith('ForeignMembers');
+        await startPredecessor(ns);
         await edit(ns, 'prod', {});
+        const { message = '' } = await stalledWith('TakeoverBlocked');
+        assert.match(message, /older etcd operator is still running in namespace .*scale its Deployment to zero/);
+        await ns.kubectl(['delete', 'lease', '1b04a718.etcd.aenix.io']);
         await takeOver(ns, t, app);
       } finally {
         await removeFinalizers(ns, names);

@@ -124,7 +124,7 @@ describe('compositions as Crossplane renders them', () => {
   test('with an unknown renderVersion the function returns a fatal result, and Crossplane applies nothing', async () => {
     const scratch = await mkdtemp(join(tmpdir(), 'golden-'));
     const composition = join(scratch, 'composition.yaml');
-    const text = await readText(join(here, '../../compositions/etcdcluster.yaml'));
+    const text = await readText(join(here, '../../../compositions/etcdcluster.yaml'));
     await writeFile(composition, text.replaceAll('renderVersion: 1', 'renderVersion: 99'));
     await assert.rejects(
       renderer.render({ etcdCluster: join(here, 'fresh/claim.yaml'), composition }),

@@ -1,20 +1,16 @@
 /** Takes over existing clusters under write load. No write may be lost, and the takeover must be reversible. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { ANNOTATIONS } from '../../../api/names.ts';
 import { CommandFailed } from '../../tools/cluster/cluster.ts';
-import { assertNoOutage, countKeys, etcdctl, fill, writer } from '../support/client.ts';
-import { condition, etcdCluster, getCluster, OLDER_VERSION, podsOf, ready } from '../support/etcd-cluster.ts';
-import { removeFinalizers } from '../support/foreign-members.ts';
+import { assertNoOutage, countKeys, fill, writer } from '../support/client.ts';
+import { etcdCluster, OLDER_VERSION, podsOf, ready } from '../support/etcd-cluster.ts';
 import { assertSingleCluster, reachable } from '../support/identity.ts';
 import { allKinds, inNamespace } from '../support/namespace.ts';
 import { oldCluster } from '../support/old-cluster.ts';
 import {
-  applyCozystackCluster,
   discoveredClusterID,
   edit,
   routeToNewMembers,
-  startPredecessor,
   TAKEOVER_WAIT,
   waitForConsentRequest,
   waitForOldMembers,
@@ -70,39 +66,6 @@ describe('an existing cluster', () => {
       const [pod] = reachable(await podsOf(ns, 'prod'));
       assert.ok(pod);
       assert.equal(await countKeys(ns, pod, 'fill/'), KEYS);
-    }),
-  );
-
-  test(
-    'of cozystack/etcd-operator is taken over under the same names',
-    inNamespace('takeover-go', async (ns, t) => {
-      const names = await applyCozystackCluster(ns, etcdCluster('prod'));
-      try {
-        await etcdctl(ns, 'prod', 'put', 'order', 'from before');
-        await using writes = await writer(ns, 'prod', 10);
-        await ns.kubectl(['annotate', 'etcdcluster', 'prod', 'crossplane.io/paused-']);
-        await condition(
-          () => getCluster(ns, 'prod'),
-          'Stalled',
-          { status: 'True', reason: 'ForeignMembers' },
-          TAKEOVER_WAIT,
-        );
-        await startPredecessor(ns);
-        await edit(ns, 'prod', {});
-        const blocked = { status: 'True', reason: 'TakeoverBlocked' } as const;
-        const { message } = await condition(() => getCluster(ns, 'prod'), 'Stalled', blocked, TAKEOVER_WAIT);
-        assert.match(message ?? '', /older etcd operator is still running in namespace .*scale its Deployment to zero/);
-        await ns.kubectl(['delete', 'lease', '1b04a718.etcd.aenix.io']);
-        const clusterID = await discoveredClusterID(ns, 'prod');
-        await edit(ns, 'prod', { clusterID });
-        await waitForOldMembers(ns, 'prod', 0);
-        await ready(ns, 'prod', TAKEOVER_WAIT);
-        await assertNoOutage(writes, t);
-        assert.match(await etcdctl(ns, 'prod', 'get', 'order'), /from before/);
-      } finally {
-        await ns.kubectl(['annotate', 'etcdcluster', 'prod', `${ANNOTATIONS.deleteForeign}=`, '--overwrite']);
-        await removeFinalizers(ns, names);
-      }
     }),
   );
 });

@@ -26,6 +26,12 @@ export type Installed = {
   readonly functionImage: string;
 };
 
+/**
+ * With this environment, the installed operator watches the first member of a rollout for 9 seconds instead of 30. That
+ * is still long enough for one comparison of the members' latencies.
+ */
+export const SHORT_WAITS = { ETCD_OPERATOR_TEST_SOAK_MS: '9000' } as const;
+
 const definition = 'etcdclusters.etcd-operator.cozystack.io';
 const certificates = 'etcdcertificatesets.etcd-operator.cozystack.io';
 const ownKinds = [
@@ -169,17 +175,21 @@ async function isInRegistry(registry: string, { name, tag }: BuiltImage): Promis
 async function writeOverlay({ runtimeImage, functionPackage, functionImage }: Installed): Promise<string> {
   const directory = join(root, 'build/install');
   await mkdir(directory, { recursive: true });
-  const set = (kind: string, name: string, path: string, value: string): object => ({
+  const set = (kind: string, name: string, path: string, value: unknown): object => ({
     target: { kind, name },
     patch: JSON.stringify([{ op: 'add', path, value }]),
   });
-  const image = '/spec/template/spec/containers/0/image';
+  const container = '/spec/template/spec/containers/0';
+  const image = `${container}/image`;
   const overlay = {
     apiVersion: 'kustomize.config.k8s.io/v1beta1',
     kind: 'Kustomization',
     resources: [relative(directory, join(root, 'deploy'))],
     patches: [
       set('Deployment', runtimeName, image, runtimeImage),
+      ...Object.keys(SHORT_WAITS)
+        .filter((name) => name in process.env)
+        .map((name) => set('Deployment', runtimeName, `${container}/env/-`, { name, value: process.env[name] })),
       set('Function', functionName, '/spec/package', functionPackage),
       ...(functionImage === functionPackage
         ? []

@@ -4,7 +4,7 @@ import { builds, ensureBuilds, ensureEtcd, helmBuild, kubernetesBuild } from '..
 import { type Progress, secondsSince } from '../../../scripts/lib/progress.ts';
 import { helmVersions, memberEtcdVersions, oldestKubernetes } from '../../../scripts/lib/versions.ts';
 import { connect, namedKubeconfig } from '../cluster/cluster.ts';
-import { installOperator } from '../cluster/install.ts';
+import { installOperator, SHORT_WAITS } from '../cluster/install.ts';
 import { runScript } from './execute.ts';
 import { print } from './files.ts';
 import { type Requirement, root } from './suites.ts';
@@ -36,7 +36,7 @@ export function startSetup(requirements: readonly Requirement[]): Setup {
     // A build uses all CPUs and would make concurrent cluster tests time out.
     if (requirements.includes('binaries')) await binaries();
     const cluster = await connect({ progress });
-    process.env.KUBECONFIG = cluster.kubeconfigPath;
+    Object.assign(process.env, SHORT_WAITS, { KUBECONFIG: cluster.kubeconfigPath });
     await installOperator(cluster, { progress });
     progress(`ready after ${secondsSince(started)}`);
   });

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { run } from '../../../scripts/lib/command.ts';
 import { NOTES_FILE } from '../runner/files.ts';
+import { findFiles, longSuites, parts } from '../runner/suites.ts';
+import { gate } from './gate.ts';
 import { readCheckout, runRemaining, summarize } from './record.ts';
-import { listSuites } from './suites.ts';
 
 const createRepository = async (t: TestContext) => {
   const { path, remove } = await mkdtempDisposable(join(tmpdir(), 'verify-'));
@@ -46,6 +47,25 @@ test('only suites that have not passed on this commit run again', async (t) => {
   assert.equal((await summarize(await commit(), second)).isComplete, false);
 });
 
+test('lanes run at the same time, and a suite without one runs alone', async (t) => {
+  const checkout = await (await createRepository(t))();
+  const inLane = (lane: number, name: string, script = PASS) => ({ ...suite(name, script), lane });
+  // It ends only once the other lane has finished.
+  const waitForC = `setInterval(() => fs.existsSync('build/c') && process.exit(), 10); setTimeout(process.exit, 20000, 1)`;
+  const suites = [
+    inLane(0, 'a', waitForC),
+    inLane(1, 'b'),
+    inLane(1, 'c', `fs.writeFileSync('build/c', '')`),
+    suite('d', PASS),
+    inLane(0, 'e'),
+  ];
+  const events: string[] = [];
+  await runRemaining(checkout, suites, (line) => events.push(line.split(/,| after/)[0] ?? ''));
+  assert.equal((await summarize(checkout, suites)).isComplete, true);
+  assert.ok(events.indexOf('b: passed') < events.indexOf('c: running'));
+  assert.deepEqual(events.slice(-4), ['d: running', 'd: passed', 'e: running', 'e: passed']);
+});
+
 test('no result is recorded if the files change meanwhile', async (t) => {
   const checkout = await (await createRepository(t))();
   const suites = [suite('a', 'fs.writeFileSync("edited", "")')];
@@ -65,12 +85,15 @@ test('the table shows the skips and retries of a suite that passed', async (t) =
 
 test('no suite bypasses the runner with node --test', () => {
   assert.deepEqual(
-    listSuites().filter(({ commands }) => commands.flat().includes('--test')),
+    gate.filter(({ commands }) => commands.flat().includes('--test')),
     [],
   );
 });
 
-test('no two suites share a record', () => {
-  const names = listSuites().map(({ name }) => name);
+test('the gate lists every part and every acceptance test, each under a name of its own', () => {
+  const names = gate.map(({ name }) => name);
   assert.deepEqual([...new Set(names)], names);
+  const files = findFiles(longSuites.acceptance).map((file) => basename(file, '.test.ts'));
+  const missing = [...parts.map(({ name }) => name), ...files].filter((name) => !names.includes(name));
+  assert.deepEqual(missing, [], `add these to a group in test/tools/verify/gate.ts: ${missing}`);
 });

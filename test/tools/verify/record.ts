@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { run } from '../../../scripts/lib/command.ts';
 import type { Progress } from '../../../scripts/lib/progress.ts';
 import { NOTES_FILE } from '../runner/files.ts';
-import type { Suite } from './suites.ts';
+import type { Suite } from './gate.ts';
 
 type Result = {
   readonly commit: string;
@@ -55,25 +55,33 @@ async function runSuite({ root }: Checkout, suite: Suite, path: string): Promise
   return { result, notes: (await readFile(notesFile, 'utf8')).split('\n').filter((line) => line !== '') };
 }
 
+async function runUnlessPassed(checkout: Checkout, suite: Suite, progress: Progress): Promise<void> {
+  const { root, commit } = checkout;
+  const before = await readResult(checkout, suite);
+  if (before?.result === 'passed') return;
+  const attempts = (before?.attempts ?? 0) + 1;
+  const path = join(directoryOf(checkout), suite.name);
+  progress(`${suite.name}: running, see ${path}.${attempts}.log`);
+  const started = performance.now();
+  const { result, notes } = await runSuite(checkout, suite, `${path}.${attempts}`);
+  const seconds = Math.round((performance.now() - started) / 1_000);
+  if ((await readCheckout(root)).commit !== commit)
+    throw new Error(`The commit changed while ${suite.name} was running, so its result was not recorded.`);
+  await writeFile(`${path}.tmp`, JSON.stringify({ commit, result, seconds, attempts, notes } satisfies Result));
+  await rename(`${path}.tmp`, `${path}.json`);
+  progress(`${suite.name}: ${result} after ${seconds} s`);
+}
+
 /** Runs the suites that have not passed on this commit. A failure does not stop the others. */
 export async function runRemaining(checkout: Checkout, suites: readonly Suite[], progress: Progress): Promise<void> {
-  const { root, commit } = checkout;
   await mkdir(directoryOf(checkout), { recursive: true });
+  const lanes = new Map<number, Promise<void>>();
   for (const suite of suites) {
-    const before = await readResult(checkout, suite);
-    if (before?.result === 'passed') continue;
-    const attempts = (before?.attempts ?? 0) + 1;
-    const path = join(directoryOf(checkout), suite.name);
-    progress(`${suite.name}: running, see ${path}.${attempts}.log`);
-    const started = performance.now();
-    const { result, notes } = await runSuite(checkout, suite, `${path}.${attempts}`);
-    const seconds = Math.round((performance.now() - started) / 1_000);
-    if ((await readCheckout(root)).commit !== commit)
-      throw new Error(`The commit changed while ${suite.name} was running, so its result was not recorded.`);
-    await writeFile(`${path}.tmp`, JSON.stringify({ commit, result, seconds, attempts, notes } satisfies Result));
-    await rename(`${path}.tmp`, `${path}.json`);
-    progress(`${suite.name}: ${result} after ${seconds} s`);
+    const start = (): Promise<void> => runUnlessPassed(checkout, suite, progress);
+    if (suite.lane === undefined) await Promise.all(lanes.values()).then(start);
+    else lanes.set(suite.lane, lanes.get(suite.lane)?.then(start) ?? start());
   }
+  await Promise.all(lanes.values());
 }
 
 const HEADER = ['| Suite | Result | Seconds | Attempts | Notes |', '|---|---|---|---|---|'];

@@ -73,9 +73,9 @@ describe('kubectl etcd convert', () => {
   });
 
   test('explains the error for a template or a file with nothing to convert', async () => {
-    await assert.rejects(converted('../../examples/minimal.yaml'), /minimal\.yaml contains no manifests to convert/);
+    await assert.rejects(converted('../../../examples/minimal.yaml'), /minimal\.yaml contains no manifests to convert/);
     await assert.rejects(
-      converted('../../deploy/chart/templates/_manifests.tpl'),
+      converted('../../../deploy/chart/templates/_manifests.tpl'),
       /_manifests\.tpl:\d+: invalid YAML.*helm template/,
     );
     await assert.rejects(runAs(createFakeApi(), convert, {}), /kubectl etcd convert -f FILE/);

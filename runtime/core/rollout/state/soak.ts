@@ -13,10 +13,10 @@ export type Baseline = Pick<NonNullable<EtcdQuorumStatus['trial']>, 'soak' | 'pr
 type Soak = NonNullable<Baseline['soak']>;
 
 /** How long the member has to serve without an interruption. */
-export const SOAK_MS = 30_000;
+export const soakMs = ({ timeouts }: Observed): number => timeouts?.soakMs ?? 30_000;
 
 /** A member that has not managed that by then does not stay healthy. */
-export const SOAK_DEADLINE_MS = 4 * SOAK_MS;
+export const SOAK_DEADLINE_MS = 120_000;
 
 export const isWatched = (soak: Soak | undefined, { pod }: RevisionSlot): soak is Soak =>
   soak !== undefined && soak.podUID === pod?.uid;
@@ -30,8 +30,8 @@ export const soakOf = ({ pod }: RevisionSlot): Soak => ({
 });
 
 /** When a member that has served since then will have done so for long enough. A simulated Pod does not wait. */
-export const servedLongEnoughAt = ({ pod }: RevisionSlot, since: Instant): Instant =>
-  pod?.readySince === undefined ? 0 : Math.max(pod.readySince, since) + SOAK_MS;
+export const servedLongEnoughAt = ({ pod }: RevisionSlot, since: Instant, observed: Observed): Instant =>
+  pod?.readySince === undefined ? 0 : Math.max(pod.readySince, since) + soakMs(observed);
 
 const isHealthy = (
   { problemsBefore }: Baseline,
@@ -47,6 +47,6 @@ const isHealthy = (
 /** The earliest time at which the member can have passed. It moves on while the member is not healthy. */
 export const soakEnd = (baseline: Baseline, slot: RevisionSlot, observed: Observed): Instant => {
   const { soak } = baseline;
-  if (!isHealthy(baseline, slot, observed)) return observed.now + SOAK_MS;
-  return servedLongEnoughAt(slot, watchedSince(soak, slot) ?? observed.now);
+  if (!isHealthy(baseline, slot, observed)) return observed.now + soakMs(observed);
+  return servedLongEnoughAt(slot, watchedSince(soak, slot) ?? observed.now, observed);
 };
