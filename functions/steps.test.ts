@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { describe, test } from 'node:test';
@@ -818,15 +819,15 @@ describe('for any input', () => {
   });
 });
 
-describe('API contract', async () => {
+describe('API contract', () => {
   type Schema = {
     properties?: Record<string, Schema>;
     items?: Schema;
     additionalProperties?: Schema;
     'x-kubernetes-preserve-unknown-fields'?: boolean;
   };
-  const schemaOf = async (file: string): Promise<Schema> => {
-    const object = parse(await readFile(join(root, file), 'utf8')) as {
+  const schemaOf = (file: string): Schema => {
+    const object = parse(readFileSync(join(root, file), 'utf8')) as {
       spec: { versions: { schema: { openAPIV3Schema: Schema } }[] };
     };
     return object.spec.versions[0]?.schema.openAPIV3Schema ?? {};
@@ -841,9 +842,9 @@ describe('API contract', async () => {
       return declared === undefined ? [`${path}.${key}`] : undeclared(each, declared, `${path}.${key}`);
     });
   };
-  const xrd = await schemaOf('xrds/etcdcluster.yaml');
-  const quorumCrd = await schemaOf('runtime/crds/etcdquorum.yaml');
-  const memberCrd = await schemaOf('runtime/crds/etcdmember.yaml');
+  const xrd = schemaOf('xrds/etcdcluster.yaml');
+  const quorumCrd = schemaOf('runtime/crds/etcdquorum.yaml');
+  const memberCrd = schemaOf('runtime/crds/etcdmember.yaml');
 
   test('the status only has fields in the XRD, because one unknown field would block all condition updates', () => {
     const full = quorumWith(SETTLED, {

@@ -1,6 +1,6 @@
 /**
  * Every kind of change that `explain` suggests, with what the user must know before making it. The compiler asks for a
- * row in test/simulated/kubectl/advice/table.ts for each one.
+ * row in test/simulated/kubectl/advice/advice.test.ts for each one.
  */
 import { clientServiceName } from '../../api/names.ts';
 import type { Situation } from './situation.ts';

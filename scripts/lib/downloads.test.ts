@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdtempSync } from 'node:fs';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, beforeEach, describe, test } from 'node:test';
+import { after, before, beforeEach, describe, test } from 'node:test';
 import { run } from './command.ts';
 import { digestFor, download, downloadPinned, type Published } from './downloads.ts';
 
@@ -20,15 +21,18 @@ test('digestFor parses each published checksum format', () => {
   assert.equal(digestFor('kubelet', '<html>not found</html>'), undefined);
 });
 
-describe('download', async () => {
+describe('download', () => {
   const files = new Map<string, string | Buffer>();
   const server = createServer(({ url = '' }, response) => {
     const content = files.get(url);
     response.writeHead(content === undefined ? 404 : 200).end(content);
   });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const mirror = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const directory = await mkdtemp(join(tmpdir(), 'downloads-'));
+  let mirror = '';
+  before(async () => {
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    mirror = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  });
+  const directory = mkdtempSync(join(tmpdir(), 'downloads-'));
   const into = join(directory, 'programs');
   const log: string[] = [];
   const fetched = (published: Published): Promise<boolean> =>

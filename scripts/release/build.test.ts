@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdtempSync } from 'node:fs';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -8,9 +9,9 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { bundle, bundleEntry, directoryDigest, programs } from './bundle.ts';
 
-describe('a bundle', async () => {
+describe('a bundle', () => {
   // Outside the repository, so that node_modules cannot supply a module that the bundle lacks.
-  const out = await mkdtemp(join(tmpdir(), 'etcd-operator-bundle-'));
+  const out = mkdtempSync(join(tmpdir(), 'etcd-operator-bundle-'));
   before(async () => {
     for (const program of Object.values(programs)) await bundle(program, out);
   });

@@ -1,5 +1,5 @@
 import { describe } from 'node:test';
-import { testInWorker } from '../../tools/in-worker.ts';
+import { testEach } from '../../tools/cases.ts';
+import { cases } from '../support/run-crash-tests.ts';
 
-describe('the controller, even if it crashes at any write,', () =>
-  testInWorker(new URL('../support/run-crash-tests.ts', import.meta.url), 0, 2));
+describe('the controller, even if it crashes at any write,', () => testEach(cases, 0, 2));

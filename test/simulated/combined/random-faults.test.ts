@@ -1,5 +1,5 @@
 import { describe } from 'node:test';
-import { testInWorker } from '../../tools/in-worker.ts';
+import { testEach } from '../../tools/cases.ts';
+import { cases } from './random-faults.ts';
 
-describe('after many random faults, a cluster converges to the same state as without them', () =>
-  testInWorker(new URL('random-faults.ts', import.meta.url)));
+describe('after many random faults, a cluster converges to the same state as without them', () => testEach(cases));

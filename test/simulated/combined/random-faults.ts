@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { EtcdError, type EtcdErrorReason } from '../../../runtime/ports/etcd.ts';
 import { KubeError, type KubeErrorReason, resources } from '../../../runtime/ports/kube.ts';
-import type { Cases } from '../../tools/in-worker.ts';
+import type { Cases } from '../../tools/cases.ts';
 import { randomFrom } from '../../tools/random.ts';
 import { assertInvariants, captureFinalState, type FinalState } from '../support/final-state.ts';
 import { createHarness, type Harness, type Interceptor } from '../support/harness.ts';

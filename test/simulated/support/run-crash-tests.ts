@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Cases } from '../../tools/in-worker.ts';
+import type { Cases } from '../../tools/cases.ts';
 import type { CrashTest } from './crash-test.ts';
 import { crashTests } from './crash-tests.ts';
 import { runCrashTest, sampleCrashPoints } from './crashes.ts';

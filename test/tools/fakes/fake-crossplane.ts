@@ -205,7 +205,7 @@ export const createFakeCrossplane = (
         synced = false;
         continue;
       }
-      // Skip applies that would be no-ops, which saves time over thousands of scenario runs.
+      // Skip applies that would be no-ops, which saves time over thousands of simulated tests.
       const desiredJson = JSON.stringify(object);
       const fingerprint = (now: Obj | undefined): string =>
         desiredJson +

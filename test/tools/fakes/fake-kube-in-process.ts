@@ -16,7 +16,7 @@ import {
   type Stored,
   type WatchEvent,
 } from '../../../runtime/ports/kube.ts';
-import type { Json, JsonObject } from './fake-kube-schema.ts';
+import { copyJson, type Json, type JsonObject } from './fake-kube-schema.ts';
 import { type Change, idOf, type Obj, StatusError, type Store, type Write } from './fake-kube-store.ts';
 
 export type InProcessKube = {
@@ -138,7 +138,7 @@ export const kubeInProcess = (store: Store): InProcessKube => {
             .filter((object) => byLabel(object.metadata.labels) && byField(object))
             .map((object) => {
               if (options.trim === undefined) return read(object);
-              const copy = structuredClone(object);
+              const copy = copyJson(object);
               options.trim(read(copy));
               return read(copy);
             }),

@@ -13,7 +13,7 @@ export type JsonObject = { [key: string]: Json };
 export const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Deep-copies plain JSON. A scenario makes about 100,000 copies, and `structuredClone` is ten times slower. */
+/** Deep-copies plain JSON. A simulated test makes about 100,000 copies, and `structuredClone` is ten times slower. */
 export const copyJson = <T extends Json>(value: T): T => {
   if (Array.isArray(value)) return value.map(copyJson) as T;
   if (!isObject(value)) return value;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join, relative } from 'node:path';
@@ -50,6 +51,12 @@ describe('test files', () => {
       .map((file) => relative(root, file))
       .filter((file) => ![...features, ...others].includes(file.split('/')[2] ?? ''));
     assert.deepEqual(misplaced, []);
+  });
+
+  test('no describe of the shared processes is async, because its hooks would apply to all their tests', () => {
+    const shared = parts.filter(({ name }) => name === 'unit').flatMap(fileSets);
+    const isAsync = (file: string): boolean => /^ *describe\(.*async \(/m.test(readFileSync(file, 'utf8'));
+    assert.deepEqual(shared.flatMap((set) => findFiles(set)).filter(isAsync), []);
   });
 
   test('the acceptance tests have different names', () => {

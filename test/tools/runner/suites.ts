@@ -53,13 +53,6 @@ const bundleTests = [
   'kubectl/commands/validate/command.test.ts',
 ];
 
-/** Slow simulated tests, which get a process each. They start slowest first, so that no CPU is idle at the end. */
-const slowestUnitTests = ['test/simulated/combined/crashes-*.test.ts'];
-const slowUnitTests = [
-  'test/simulated/{kubectl/advice/advice,rollout/bad-commits/table,rollout/blame,combined/random-faults,rollout/sequences/sequences,manager/many-clusters,combined/slow-platform}.test.ts',
-  'test/simulated/{model,scenarios}/*.test.ts',
-];
-
 /** The schema tests that share API servers; see test/contract/api/together.ts. */
 export const schemaTests: FileSet = { include: ['test/contract/api/*.test.ts'] };
 
@@ -85,7 +78,7 @@ export const parts: readonly Part[] = [
   { name: 'check', description: 'types, lint, generated files, imports', requires: 'node', groups: 'check' },
   {
     name: 'unit',
-    description: 'unit tests, property tests, scenarios',
+    description: 'unit tests and test/simulated',
     requires: 'node',
     groups: [
       {
@@ -93,10 +86,10 @@ export const parts: readonly Part[] = [
           entry: { include: ['test/tools/runner/together-*.ts'] },
           loads: {
             include: ['**/*.test.ts'],
-            exclude: ['test/{acceptance,contract,e2e}/**', ...bundleTests, ...slowestUnitTests, ...slowUnitTests],
+            exclude: ['test/{acceptance,contract,e2e}/**', ...bundleTests],
           },
         },
-        files: [{ include: slowestUnitTests }, { include: slowUnitTests }],
+        files: [],
         concurrency: 2,
         // These tests allocate many short-lived objects, and a larger young generation means fewer garbage collections.
         nodeOptions: ['--min-semi-space-size=64'],

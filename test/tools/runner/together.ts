@@ -1,17 +1,22 @@
 /**
- * Runs the test files given as arguments in two shared processes, because starting a process takes longer than most
- * tests. Files run sequentially within a process, so a test may change the environment or the timers as long as it
- * restores them.
+ * Runs the test files given as arguments in shared processes, because starting a process takes longer than most tests.
+ * Files run sequentially within a process, so a test may change the environment or the timers as long as it restores
+ * them.
  */
-import { relative } from 'node:path';
+import asyncHooks from 'node:async_hooks';
 
-/** These directories account for about half of the run time and share most of their modules. */
-const HALF = /^(api|runtime|test)\//;
+/**
+ * node:test tracks every promise to find the test that it belongs to, which doubles the time of a simulated test.
+ * Without that, a `test` that is declared after an `await` is not nested in its `describe`. A rejection that nothing
+ * handles still fails the run. This must happen before node:test is loaded.
+ */
+const stopTrackingPromises = (): void => {
+  const { createHook } = asyncHooks;
+  asyncHooks.createHook = (options) => createHook({ ...options, trackPromises: false });
+};
 
-/** Runs either the files in those directories or all others. */
-export const runTogether = async (which: 'runtime' | 'others'): Promise<void> => {
-  for (const file of process.argv.slice(2)) {
-    const path = relative(`${import.meta.dirname}/../../..`, file);
-    if (HALF.test(path) === (which === 'runtime')) await import(file);
-  }
+/** Runs every `of`th file, starting at `nth`. */
+export const runTogether = async (nth: number, of: number): Promise<void> => {
+  stopTrackingPromises();
+  for (const file of process.argv.slice(2).filter((_, index) => index % of === nth)) await import(file);
 };

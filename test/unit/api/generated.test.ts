@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cpSync, mkdtempSync } from 'node:fs';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, describe, it } from 'node:test';
@@ -31,11 +32,11 @@ const generateInSubprocess = (...args: string[]): Promise<{ code: number; stderr
     );
   });
 
-describe('generated files', async () => {
-  const copy = await mkdtemp(join(tmpdir(), 'etcd-operator-generated-'));
+describe('generated files', () => {
+  const copy = mkdtempSync(join(tmpdir(), 'etcd-operator-generated-'));
   after(() => rm(copy, { recursive: true, force: true }));
   for (const part of ['xrds', 'runtime/crds', 'api', 'docs', 'deploy'])
-    await cp(join(root, part), join(copy, part), { recursive: true });
+    cpSync(join(root, part), join(copy, part), { recursive: true });
 
   it('are up to date with the XRD and the CRDs', async () => {
     const files = await renderGeneratedFiles(root);

@@ -8,7 +8,9 @@ kubeContract(
     const store = fakeKubeStore();
     const { kube } = kubeInProcess(store);
     store.compact();
-    return { kube, done: async () => {} };
+    // The fake's timers do not keep the process alive, as a server's socket would.
+    const keepAlive = setInterval(() => {}, 60_000);
+    return { kube, done: async () => clearInterval(keepAlive) };
   },
   { forgets: true },
 );

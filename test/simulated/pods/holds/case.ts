@@ -1,4 +1,4 @@
-/** What a case of the table in cases.ts consists of. */
+/** What a case of the table in holds.test.ts consists of. */
 import type { StartBlocker } from '../../../../runtime/core/cluster/hold.ts';
 import type { Harness } from '../../support/harness.ts';
 

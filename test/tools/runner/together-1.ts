@@ -1,3 +1,3 @@
 import { runTogether } from './together.ts';
 
-await runTogether('runtime');
+await runTogether(0, 2);

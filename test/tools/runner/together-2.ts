@@ -1,3 +1,3 @@
 import { runTogether } from './together.ts';
 
-await runTogether('others');
+await runTogether(1, 2);
