@@ -85,7 +85,7 @@ test('a failed check is one line, and nothing is installed', async () => {
     ['"get crd"*) echo noise >&2; echo forbidden >&2; exit 1 ;;', /forbidden/],
     [`*--raw=/version*) echo '"gitVersion": "v1.29.15",' ;;`, /Kubernetes v1.29.15 is too old/],
     ['"get nodes"*) echo linux/s390x; echo linux/s390x ;;', /the nodes are linux\/s390x$/m],
-    ['"get crd etcdclusters"*name) echo found ;;', /migration/],
+    ['"get crd etcdclusters"*name) echo found ;;', /from-cozystack-operator/],
     ['*ownerReferences*) echo CompositeResourceDefinition ;; get*=name) echo found ;;', /another namespace/],
     ['"get crd composite"*) echo found ;;', /Crossplane's CRDs exist, but no Deployment/],
     [certificateCrd, /cert-manager's CRDs exist, but no Deployment/],

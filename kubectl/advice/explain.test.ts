@@ -62,7 +62,7 @@ describe('explain', () => {
     const found = await explain(harness);
     assert.equal(found.waitsFor?.reason, 'TLSHandshakeFailed');
     assert.match(found.waitsFor.message, /unable to get issuer certificate/);
-    assert.match(found.pages.join(), /rotation/);
+    assert.match(found.pages.join(), /credentials-rejected/);
     assert.doesNotMatch(explanationText(page, found), /network/i);
     harness.close();
   });

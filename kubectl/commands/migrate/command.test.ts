@@ -574,7 +574,7 @@ describe('kubectl etcd migrate', () => {
     [/Secret typo does not exist/, [SETUPS.aenix], { peerSecret: 'typo' }],
     [/--client-secret/, [SETUPS.bitnami, withoutCertManager]],
     [
-      /sets its own command.*preparing-a-bitnami-release/,
+      /sets its own command.*preparing-bitnami/,
       [(w) => SETUPS.defaultBitnami(w, { command: ['/start.sh'] })],
     ],
     [/no start script adds it again/, [(w) => SETUPS.defaultBitnami(w, { command: ['etcd'] })]],
