@@ -1,11 +1,11 @@
-/** The harness also checks every reconcile at rest of every other test; see ../unplanned.ts. */
+/** The harness also checks every reconcile at rest of every other test; see ../support/unplanned.ts. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { hasOnlyWritten } from '../../../runtime/core/at-rest.ts';
 import type { EtcdMemberStatus } from '../../../runtime/ports/etcd.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { serverIdentity } from '../../e2e/support/own-secrets.ts';
-import { bootstrappedWithTls, ca, clusterIdentity, putTlsSecret } from '../certificates/tls-secrets.ts';
+import { bootstrappedWithTls, ca, clusterIdentity, longValidity, putTlsSecret } from '../certificates/tls-secrets.ts';
 import { addLearnerManually } from '../support/by-hand.ts';
 import { createHarness, type Harness, NAMESPACE } from '../support/harness.ts';
 
@@ -120,6 +120,35 @@ test('the checks that repeat every five minutes are not put off by a rest', asyn
   });
   await harness.advance(60 * POLL_MS);
   assert.deepEqual(new Set(askedAt.slice(1).map((at, n) => at - (askedAt[n] ?? 0))), new Set([5 * POLL_MS]));
+  harness.close();
+});
+
+test('a renewed certificate that a member loads late, and then fails with, is reported within one poll', async () => {
+  const harness = createHarness({ hasNeighbours: true });
+  await bootstrappedWithTls(harness);
+  await untilAtRest(harness);
+  putTlsSecret(harness, 'server', serverIdentity(ca, clusterIdentity, longValidity));
+  await harness.advance(POLL_MS + 30_000);
+  // The controller's open connection keeps working.
+  const follower = harness.podOf((harness.leader() + 1) % 3).metadata.name;
+  harness.etcd.refuseHandshakes(harness.kubelet.clientURL(follower), 'unable to get issuer certificate');
+  const isReported = ({ quorum }: Harness): boolean =>
+    quorum?.status?.conditions?.some(({ reason }) => reason === 'TLSHandshakeFailed') === true;
+  await harness.until(isReported, 'the failure is reported', POLL_MS);
+  harness.close();
+});
+
+test('hashes that differ are compared again at the next poll', async () => {
+  const harness = await resting();
+  const { etcd, kubelet } = harness;
+  const { name } = harness.podOf((harness.leader() + 1) % 3).metadata;
+  etcd.corrupt(kubelet.diskOf(name));
+  const client = etcd.clients.at({ url: kubelet.clientURL(harness.podOf(harness.leader()).metadata.name) });
+  await client.compact(await client.put('key', 'value'));
+  const comparisons = (): number => etcd.calls.filter(({ operation }) => operation === 'hashKv').length;
+  await harness.until(() => comparisons() > 0, 'the hashes are compared');
+  const first = comparisons();
+  await harness.until(() => comparisons() > first, 'they are compared again', POLL_MS);
   harness.close();
 });
 
