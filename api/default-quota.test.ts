@@ -13,8 +13,8 @@ test('matches the documented quotas, in MiB', () => {
   );
 });
 
-test("a larger volume never gets a smaller quota, and no quota is 0 or above etcd's default", () => {
-  fc.assert(
+test("a larger volume never gets a smaller quota, and no quota is 0 or above etcd's default", async () => {
+  await fc.assert(
     fc.property(fc.nat(8192), fc.nat(1024), (size, more) => {
       const [quota, grown] = [quotaForVolume(size * MIB), quotaForVolume((size + more) * MIB)];
       return quota > 0 && quota <= grown && grown <= ETCD_DEFAULT_QUOTA;
@@ -22,8 +22,8 @@ test("a larger volume never gets a smaller quota, and no quota is 0 or above etc
   );
 });
 
-test('a volume of 512Mi or more holds two copies of a full database and six WAL segments', () => {
-  fc.assert(
+test('a volume of 512Mi or more holds two copies of a full database and six WAL segments', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 512, max: 16_384 }),
       (size) => 2 * quotaForVolume(size * MIB) + 6 * 64_000_000 < size * MIB,

@@ -711,8 +711,8 @@ describe('for any input', () => {
     settled: fc.boolean(),
   });
 
-  test('no member key disappears unless that member is Removed, and there are never fewer than replicas', () => {
-    fc.assert(
+  test('no member key disappears unless that member is Removed, and there are never fewer than replicas', async () => {
+    await fc.assert(
       fc.property(environment, ({ replicas, slots, settled: isSettled }) => {
         const objects = slots.map(({ ordinal, phase, deleting }) =>
           existing(ordinal, phase, deleting ? { metadata: { deletionTimestamp: 'now' } } : {}),
@@ -751,7 +751,7 @@ describe('for any input', () => {
     return Object.fromEntries(entries.sort(([a], [b]) => a - b).map(([, key, each]) => [key, each]));
   };
 
-  test('the response does not depend on the order of map keys or required objects in the request', () => {
+  test('the response does not depend on the order of map keys or required objects in the request', async () => {
     const required = [existing(3, 'Voter'), existing(1, 'Voter'), existing(4, 'Removed')];
     const full: Environment = {
       ...settled,
@@ -761,7 +761,7 @@ describe('for any input', () => {
     };
     for (const step of stepNames) {
       const response = compose(request(step, full));
-      fc.assert(
+      await fc.assert(
         fc.property(fc.integer(), fc.shuffledSubarray(required, { minLength: 3 }), (seed, order) => {
           const other = shuffled(request(step, { ...full, required: order }), seed) as RunFunctionRequest;
           assert.deepEqual(compose(other), response);
@@ -770,7 +770,7 @@ describe('for any input', () => {
     }
   });
 
-  test('malformed values are rendered or rejected, and never cause an unexpected error', () => {
+  test('malformed values are rendered or rejected, and never cause an unexpected error', async () => {
     const junk = fc.oneof(
       fc.anything({ maxDepth: 3 }),
       fc.string({ minLength: 300, maxLength: 5000 }),
@@ -793,7 +793,7 @@ describe('for any input', () => {
       ),
       { requiredKeys: [] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...stepNames),
         spec,

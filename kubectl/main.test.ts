@@ -102,7 +102,10 @@ describe('kubectl-etcd', () => {
 
   it('names a page by its URL on standard error too', async () => {
     await writeFile(join(directory, 'values.yaml'), 'runtimeClassName: gvisor\n');
-    assert.match((await run('convert --release a -f values.yaml')).err, /see https:\S+\/docs\/reference\/converted-settings\.md/);
+    assert.match(
+      (await run('convert --release a -f values.yaml')).err,
+      /see https:\S+\/docs\/reference\/converted-settings\.md/,
+    );
   });
 
   it('retries while the API server is busy, but not forever', async () => {

@@ -34,7 +34,7 @@ const PIECES = [
   ...'\'"`\\$!*?~#;&|<>(){},[]=%',
 ];
 const text = fc.array(fc.constantFrom(...PIECES), { minLength: 1, maxLength: 6 }).map((pieces) => pieces.join(''));
-const KEYS = fc.sample(text, 400);
+const KEYS = await fc.sample(text, { numRuns: 400 });
 
 const kubectl = kubectlFor({}, 'team-a');
 
@@ -73,13 +73,13 @@ const undoArguments = (selections: readonly KeySelection[]): string[][] =>
 
 describe('the undo of a restore of keys', () => {
   it('selects the same keys', async () => {
-    const selections = fc.sample(
+    const selections = await fc.sample(
       fc.record({
         prefixes: fc.array(text, { minLength: 1 }),
         names: fc.array(text, { minLength: 1 }),
         containing: text,
       }),
-      150,
+      { numRuns: 150 },
     );
     assert.ok(selections.every((keys) => !hasControls(undoLine(keys) ?? '')));
     for (const [at, words] of undoArguments(selections).entries())
@@ -94,7 +94,9 @@ describe('the undo of a restore of keys', () => {
 
   it('selects no other keys under a target prefix, or else is not printed', async () => {
     const word = fc.string({ unit: fc.constantFrom('a', 'b'), minLength: 1, maxLength: 3 });
-    const all = fc.sample(fc.record({ prefixes: fc.tuple(word), containing: word, targetPrefix: word }), 150);
+    const all = await fc.sample(fc.record({ prefixes: fc.tuple(word), containing: word, targetPrefix: word }), {
+      numRuns: 150,
+    });
     const selections = all.filter((keys) => undoLine(keys) !== undefined);
     assert.ok(selections.length > 50);
     for (const [at, words] of undoArguments(selections).entries()) {

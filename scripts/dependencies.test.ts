@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 const root = join(import.meta.dirname, '..');
-const { dependencies, devDependencies } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as Record<
-  'dependencies' | 'devDependencies',
+const manifest = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as Record<
+  'dependencies' | 'devDependencies' | 'optionalDependencies',
   Readonly<Record<string, string>>
 >;
-const all = { ...dependencies, ...devDependencies };
+const all = { ...manifest.dependencies, ...manifest.devDependencies, ...manifest.optionalDependencies };
 
 test('every dependency is pinned to an exact version, so that all installations run the same code', () => {
   const loose = Object.entries(all).filter(([, version]) => !/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version));

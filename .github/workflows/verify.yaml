@@ -15,7 +15,11 @@ jobs:
       suites: ${{ steps.list.outputs.suites }}
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
-      - run: node scripts/ready.cjs
+      - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
+        with:
+          node-version-file: package.json
+          package-manager-cache: false
+      - run: node scripts/ready.ts
       - id: list
         run: echo "suites=$(npm run --silent verify -- --list)" >> "$GITHUB_OUTPUT"
   suite:
@@ -47,7 +51,7 @@ jobs:
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
       - uses: ./.github/actions/setup
-      - run: node scripts/ready.cjs
+      - run: node scripts/ready.ts
       # The runner's image has Docker, kind, kubectl and Helm.
-      - run: node_modules/.bin/node test/tools/verify/quickstart.ts > "$RUNNER_TEMP/quickstart.sh"
+      - run: node test/tools/verify/quickstart.ts > "$RUNNER_TEMP/quickstart.sh"
       - run: bash -ex "$RUNNER_TEMP/quickstart.sh"

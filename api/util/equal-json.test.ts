@@ -14,8 +14,8 @@ const reordered = (value: unknown): unknown => {
 };
 
 describe('two JSON values', () => {
-  test('are equal if only the order of their keys differs', () => {
-    fc.assert(
+  test('are equal if only the order of their keys differs', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         assert.ok(equalJson(value, reordered(value)));
       }),

@@ -18,8 +18,8 @@ const readBack = (shown: string): Buffer =>
     ),
   );
 
-test('the bytes of any key can be read back from how it is shown', () => {
-  fc.assert(
+test('the bytes of any key can be read back from how it is shown', async () => {
+  await fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       const key = Buffer.concat(pieces);
       assert.deepEqual(readBack(plainText(escapeKey(decodeKey(key)), 1_000)), key);

@@ -45,7 +45,7 @@ describe('the Argo CD health checks', () => {
       }
     });
 
-    test(`for ${kind} return a status for any combination of conditions`, () => {
+    test(`for ${kind} return a status for any combination of conditions`, async () => {
       const types = ['Accepted', 'Active', 'Available', 'BackupHealthy', 'CertificatesReady', 'CertificatesValid'];
       const condition = fc.record(
         {
@@ -62,7 +62,7 @@ describe('the Argo CD health checks', () => {
         { requiredKeys: [] },
       );
       const object = fc.record({ status }, { requiredKeys: [] });
-      fc.assert(
+      await fc.assert(
         fc.property(object, (reported) => {
           const health = runHealthCheck({ kind, metadata: { generation: 2 }, ...reported });
           assert.ok(['Healthy', 'Progressing', 'Suspended', 'Degraded'].includes(health.status), health.status);

@@ -50,10 +50,10 @@ describe('names that a ClusterIssuer must not sign', () => {
     );
   });
 
-  test('never include the default names of every certificate', () => {
+  test('never include the default names of every certificate', async () => {
     const label = fc.oneof(fc.constantFrom('svc', 'pod'), fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/));
     const domain = fc.constantFrom('cluster.local', 'svc.example.com', 'pod');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.record({ cluster: label, namespace: label, domains: fc.tuple(domain) }), (location) => {
         for (const name of [...peerNames(location).dnsNames, ...serverNames(location, {}).dnsNames]) {
           assert.ok(!isForeignName(name, location.namespace), `${name} in ${location.namespace}`);

@@ -4,13 +4,7 @@ const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
 /** Why the server rejected a client. Used as the metric's `reason` label. */
 export type RejectionReason =
-  | 'NoCertificate'
-  | 'ForeignIssuer'
-  | 'NotYetValid'
-  | 'Expired'
-  | 'AuthorityExpired'
-  | 'NotForClients'
-  | 'NoHttp2';
+  'NoCertificate' | 'ForeignIssuer' | 'NotYetValid' | 'Expired' | 'AuthorityExpired' | 'NotForClients' | 'NoHttp2';
 
 /** Parses the CA certificates in a PEM file. Throws if there are none or if any certificate is malformed. */
 export const parseCACertificates = (pem: string): X509Certificate[] => {

@@ -113,12 +113,12 @@ test('a response has no TTL unless the step sets one, because a default TTL woul
   assert.deepEqual(received({ tag: 't' }), { meta: { tag: 't' } });
 });
 
-test('any JSON object survives decoding and encoding unchanged', () => {
+test('any JSON object survives decoding and encoding unchanged', async () => {
   const json = fc
     .dictionary(fc.string({ unit: 'grapheme' }), fc.jsonValue({ stringUnit: 'grapheme' }))
     .map((object) => JSON.stringify(object))
     .filter((text) => !text.includes('"__proto__"'));
-  fc.assert(
+  await fc.assert(
     fc.property(json, (text) => {
       const { input } = decodeRequest(sent({ input: JSON.parse(text) }));
       assert.deepEqual(input, JSON.parse(text));

@@ -32,7 +32,7 @@ const UNREAD: readonly Path[] = [
 /** Stops at any other kind of field and at damage, which leaves the rest to the decoder. */
 const fieldsOf = (bytes: Buffer, message: Field): Field[] => {
   const fields: Field[] = [];
-  for (let at = message.start; at < message.end; ) {
+  for (let at = message.start; at < message.end;) {
     const tagAt = at;
     const tag = bytes[at++] ?? 0;
     if (tag >= 0x80 || (tag & 7) !== LENGTH_DELIMITED) break;

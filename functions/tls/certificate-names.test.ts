@@ -34,8 +34,8 @@ const covers = ({ dnsNames }: CertificateNames, host: string): boolean =>
 const hostOf = (url: string): string => new URL(url).hostname;
 
 describe('certificate names', () => {
-  test('cover every name that peers and clients use to reach a member', () => {
-    fc.assert(
+  test('cover every name that peers and clients use to reach a member', async () => {
+    await fc.assert(
       fc.property(location, ordinal, token, (at, number, of) => {
         const incarnation = incarnationName(memberName(at.cluster, number), of);
         const host = peerHost(at.cluster, at.namespace, incarnation);
@@ -48,8 +48,8 @@ describe('certificate names', () => {
     );
   });
 
-  test('cover every name that a Pod in any namespace can use to reach the two Services', () => {
-    fc.assert(
+  test('cover every name that a Pod in any namespace can use to reach the two Services', async () => {
+    await fc.assert(
       fc.property(location, (at) => {
         const names = serverNames(at, {});
         for (const service of [clientServiceName(at.cluster), peerServiceName(at.cluster)]) {
@@ -64,8 +64,8 @@ describe('certificate names', () => {
     );
   });
 
-  test('do not cover another cluster, even one with a similar name', () => {
-    fc.assert(
+  test('do not cover another cluster, even one with a similar name', async () => {
+    await fc.assert(
       fc.property(location, label(20), ordinal, token, (at, other, number, of) => {
         for (const name of [`${at.cluster}-${other}`, `${other}-${at.cluster}`]) {
           const host = peerHost(name, at.namespace, incarnationName(memberName(name, number), of));
@@ -77,8 +77,8 @@ describe('certificate names', () => {
     );
   });
 
-  test("let etcd verify a connecting peer's address, even if the configured domain is wrong", () => {
-    fc.assert(
+  test("let etcd verify a connecting peer's address, even if the configured domain is wrong", async () => {
+    await fc.assert(
       fc.property(location, (at) => {
         // etcd resolves each name without a wildcard, and the headless Service resolves to all members.
         const exact = peerNames(at).dnsNames.filter((name) => !name.startsWith('*.'));
@@ -87,8 +87,8 @@ describe('certificate names', () => {
     );
   });
 
-  test('are valid and unique', () => {
-    fc.assert(
+  test('are valid and unique', async () => {
+    await fc.assert(
       fc.property(location, fc.array(label(20), { maxLength: 5 }), (at, more) => {
         const { dnsNames } = serverNames(at, { dnsNames: [...more, ...more, 'localhost'], ipAddresses: ['::1'] });
         assert.equal(new Set(dnsNames).size, dnsNames.length);

@@ -16,8 +16,7 @@ import type { EtcdUser } from '../../api/generated/etcduser.gen.ts';
 export type NotShown = { readonly what: string; readonly why: string };
 
 export type Read<T> =
-  | { readonly known: true; readonly value: T }
-  | { readonly known: false; readonly missing: NotShown };
+  { readonly known: true; readonly value: T } | { readonly known: false; readonly missing: NotShown };
 
 export const known = <T>(value: T): Read<T> => ({ known: true, value });
 

@@ -7,7 +7,7 @@ export const TAGS = { boolean: 0x01, integer: 0x02, oid: 0x06, printableString: 
 /** Parses the consecutive elements in `bytes`. */
 export const readElements = (bytes: Buffer): Element[] => {
   const elements: Element[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const first = bytes.readUInt8(at + 1);
     const lengthBytes = first < 0x80 ? 0 : first - 0x80;
     const length = first < 0x80 ? first : bytes.readUIntBE(at + 2, lengthBytes);

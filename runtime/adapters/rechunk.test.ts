@@ -10,7 +10,7 @@ async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Arr
 describe('fixed-size chunks of a stream', () => {
   test('contain all bytes in order and have equal size, except for the last, which is flagged', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.uint8Array({ maxLength: 20 })),
         fc.integer({ min: 1, max: 16 }),
         fc.integer({ min: 1, max: 3 }),

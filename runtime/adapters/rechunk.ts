@@ -27,7 +27,7 @@ export async function* rechunk(
   let filling = buffer(number);
   let filled = 0;
   for await (const chunk of stream) {
-    for (let from = 0; from < chunk.length; ) {
+    for (let from = 0; from < chunk.length;) {
       // Yield a full chunk only once another byte has arrived, which shows that it is not the last.
       if (filled === size) {
         yield { bytes: filling, last: false };

@@ -106,22 +106,22 @@ const withOneFactUnknown = (observed: Observed): { readonly what: string; readon
 ];
 
 describe('plan, for any observation', () => {
-  const holds = (property: (observed: Observed, input: string) => void): void => {
-    fc.assert(
+  const holds = async (property: (observed: Observed, input: string) => void): Promise<void> => {
+    await fc.assert(
       fc.property(clusterDescriptions, (input) => property(parseObserved(input), input)),
       { numRuns },
     );
   };
 
-  it('returns a step that violates no invariant, and never throws', () => {
-    holds((observed) => {
+  it('returns a step that violates no invariant, and never throws', async () => {
+    await holds((observed) => {
       const { clusterState, step } = plan(observed);
       assert.equal(findViolation(clusterState, step), undefined, text(step));
     });
   });
 
-  it('yields a valid status for each member and for the cluster', () => {
-    holds((observed) => {
+  it('yields a valid status for each member and for the cluster', async () => {
+    await holds((observed) => {
       const decision = plan(observed);
       for (const slot of decision.clusterState.slots) {
         const status = memberStatus(decision.clusterState, slot);
@@ -137,15 +137,15 @@ describe('plan, for any observation', () => {
     });
   });
 
-  it('is deterministic and independent of the order of the observed lists', () => {
-    holds((observed) => {
+  it('is deterministic and independent of the order of the observed lists', async () => {
+    await holds((observed) => {
       assert.equal(consequences(observed), consequences(structuredClone(observed)));
       assert.equal(consequences(reversed(observed)), consequences(observed));
     });
   });
 
-  it('never removes an object only because a fact is unknown', () => {
-    holds((observed) => {
+  it('never removes an object only because a fact is unknown', async () => {
+    await holds((observed) => {
       const baseline = plan(observed);
       if (!isIdle(baseline.step)) return;
       // While a cluster is being deleted, the planner waits for deletions in progress and other steps can do no harm.

@@ -164,8 +164,7 @@ export type WatchOptions = {
 
 /** A `BOOKMARK` carries only a resource version, up to which the server has sent all changes. */
 export type WatchEvent<T extends KubeObject> =
-  | { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: Stored<T> }
-  | { type: 'BOOKMARK'; resourceVersion: string };
+  { type: 'ADDED' | 'MODIFIED' | 'DELETED'; object: Stored<T> } | { type: 'BOOKMARK'; resourceVersion: string };
 
 export type ApplyOptions = CallOptions & {
   /** The owner of the applied fields. The server removes a field once its owner stops sending it. */

@@ -69,9 +69,6 @@ const minioFile = `https://github.com/minio/minio/releases/download/${minioTag}/
 const argocdModule = 'github.com/argoproj/argo-cd/v3';
 const goTemplatingModule = 'github.com/crossplane-contrib/function-go-templating';
 
-/** The toolchain for modules that `minimumGo` cannot build. */
-const newerGo = 'go1.27.3';
-
 export const builds = {
   pause: { name: 'pause', version: '1', graph: { name: 'pause', modules: [] }, programs: { pause: './pause' } },
   kubernetes: kubernetesBuild(versions.kubernetes),
@@ -100,7 +97,6 @@ export const builds = {
         'github.com/crossplane/crossplane-runtime/v2@v2.4.3',
         'github.com/crossplane/crossplane/apis/v2@v2.4.3',
       ],
-      toolchain: newerGo,
     },
     programs: { 'function-go-templating': goTemplatingModule },
     assets: { package: { module: goTemplatingModule, folder: 'package' } },
@@ -176,7 +172,6 @@ export const builds = {
       name: 'argocd',
       modules: [`${argocdModule}@v${versions.argocd}`],
       replacedAsIn: `${argocdModule}@v${versions.argocd}`,
-      toolchain: newerGo,
     },
     programs: { argocd: './argocd' },
     assets: {
@@ -217,8 +212,7 @@ function crossplaneBuild(version: string): GoBuild {
   return {
     name: 'crossplane',
     version,
-    graph:
-      version === versions.crossplane ? clusterGraph : { name: `crossplane-${version}`, modules, toolchain: newerGo },
+    graph: version === versions.crossplane ? clusterGraph : { name: `crossplane-${version}`, modules },
     programs: { 'crossplane-core': 'github.com/crossplane/crossplane/v2/cmd/crossplane' },
     assets: {
       chart: { module: 'github.com/crossplane/crossplane/v2', folder: 'cluster/charts/crossplane' },

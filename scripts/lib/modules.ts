@@ -21,11 +21,9 @@ export type ModuleGraph = {
   readonly goSum?: string;
   /** A `module@version` whose `replace` directives are copied, because Go ignores those of a dependency. */
   readonly replacedAsIn?: string;
-  /** The Go toolchain to download, such as `go1.27.3`, if the modules need a newer one than `minimumGo`. */
-  readonly toolchain?: string;
 };
 
-export const minimumGo = { major: 1, minor: 26 };
+export const minimumGo = { major: 1, minor: 27 };
 
 export function digest(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12);
@@ -39,12 +37,11 @@ export function graphDirectory(graph: ModuleGraph): string {
 /** Runs Go with these arguments and returns its output. `onErrorLine` is called with each line of stderr. */
 export type Go = (args: readonly string[], timeoutMs: number, onErrorLine?: (line: string) => void) => Promise<string>;
 
-function goIn(directory: string, { toolchain }: ModuleGraph): Go {
+function goIn(directory: string): Go {
   const goflags = `${process.env.GOFLAGS ?? ''} -mod=mod`.trim();
-  const chosen = omitUndefined({ GOTOOLCHAIN: toolchain });
   // The compiler spends a sixth less CPU time if it collects garbage less often.
   const memory = { GOGC: '400', GOMEMLIMIT: '3GiB' };
-  const env = { ...memory, ...process.env, CGO_ENABLED: '0', GOFLAGS: goflags, GOWORK: 'off', ...chosen };
+  const env = { ...memory, ...process.env, CGO_ENABLED: '0', GOFLAGS: goflags, GOWORK: 'off' };
   return (args, timeoutMs, onErrorLine) =>
     run(['go', ...args], { cwd: directory, timeoutMs, env, ...omitUndefined({ onErrorLine }) });
 }
@@ -56,14 +53,14 @@ export async function ensureModule(graph: ModuleGraph): Promise<Go> {
     const scratch = `${directory}.resolving`;
     await rm(scratch, { recursive: true, force: true });
     await mkdir(scratch, { recursive: true });
-    const go = goIn(scratch, graph);
+    const go = goIn(scratch);
     await writeFile(join(scratch, 'go.mod'), await moduleFile(graph, go));
     if (graph.goSum !== undefined) await copyFile(join(import.meta.dirname, graph.goSum), join(scratch, 'go.sum'));
     if (graph.modules.length > 0) await go(['get', ...graph.modules], 1_200_000);
     await rm(directory, { recursive: true, force: true });
     await rename(scratch, directory);
   }
-  return goIn(directory, graph);
+  return goIn(directory);
 }
 
 async function moduleFile({ name, kubernetes, replacedAsIn }: ModuleGraph, go: Go): Promise<string> {

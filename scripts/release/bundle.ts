@@ -74,7 +74,7 @@ const optionsFor = (program: Program, outdir: string) =>
     bundle: true,
     splitting: true,
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     format: 'esm',
     outExtension: { '.js': '.mjs' },
     chunkNames: '[name]-[hash]',

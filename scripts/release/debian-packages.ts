@@ -23,6 +23,16 @@ const PINNED_AT = '20261231T000000Z';
 /** `apt-get download --print-uris NAME:ARCHITECTURE` prints these values. */
 export const debianPackages: readonly DebianPackage[] = [
   {
+    name: 'libatomic1',
+    version: '12.2.0-14+deb12u1',
+    archive: 'debian',
+    directory: 'pool/main/g/gcc-12',
+    sha256: {
+      amd64: 'fbd4e154a6b444229ea002cc209df099209c0adc09102e5fd21239a3d2b55e2d',
+      arm64: '1693aa13ce2b30d061a519fc28b77b9bab8c8e45804ced5969d99821e1bc2159',
+    },
+  },
+  {
     name: 'libc6',
     version: '2.36-9+deb12u15',
     archive: 'debian-security',
@@ -91,7 +101,7 @@ export async function unpackPackage(content: Buffer, directory: string): Promise
 
 /** A package is an `ar` archive: 8 bytes, then for each member a header of 60 bytes and content padded to an even size. */
 function arMember(archive: Buffer, name: string): Buffer {
-  for (let offset = 8; offset < archive.length; ) {
+  for (let offset = 8; offset < archive.length;) {
     const start = offset + 60;
     const header = archive.toString('latin1', offset, start);
     const size = Number(header.slice(48, 58));

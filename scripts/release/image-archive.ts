@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { mkdir, readdir, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
-import { dirname, join, posix } from 'node:path';
+import { basename, dirname, join, posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
@@ -243,10 +243,16 @@ export async function directoryContent(
 export async function nodeRuntimeFiles(nodeBinary: string): Promise<ImageFile[]> {
   const listed = await promisify(execFile)('ldd', [nodeBinary], { timeout: 10_000 });
   const libraries = sharedLibraries(listed.stdout);
-  if (libraries.length === 0) throw new Error(`ldd lists no shared library of ${nodeBinary}; is it a Node binary?`);
+  const libc = libraries.find((path) => basename(path).startsWith('libc.'));
+  if (libc === undefined) throw new Error(`ldd lists no C library of ${nodeBinary}; is it a Node binary?`);
+  // The image has no ld.so.cache, so its loader would not find a library that this machine keeps in another directory.
+  const inImage = (path: string): string =>
+    basename(path).startsWith('ld-') ? path : join(dirname(libc), basename(path));
   return nodeFiles(
     await realpath(nodeBinary),
-    await Promise.all(libraries.map(async (path) => ({ path, from: await realpath(path), mode: 0o755 }))),
+    await Promise.all(
+      libraries.map(async (path) => ({ path: inImage(path), from: await realpath(path), mode: 0o755 })),
+    ),
     { from: '/etc/ssl/certs/ca-certificates.crt' },
   );
 }

@@ -12,8 +12,8 @@ import pinned from './node-packages.json' with { type: 'json' };
 type NodePackage = { readonly name: string; readonly version: string; readonly sha512: string };
 
 /**
- * Keyed by GOOS/GOARCH, as in krew and container images. The macOS versions are older because not every version is
- * published for macOS. A test checks that the others match `package.json`.
+ * Keyed by GOOS/GOARCH, as in krew and container images. Not every version is published for every platform, so only
+ * the Linux versions must match `package.json`, which a test checks.
  */
 export const nodePackages = pinned satisfies Record<string, NodePackage>;
 

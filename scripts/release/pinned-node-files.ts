@@ -37,7 +37,7 @@ export async function pinnedNodeSystem(architecture: Architecture, libraryRoot?:
     // In the package, the standard path is a symlink that would resolve to this machine's loader.
     file(`/lib/${directory}/${basename(loader)}`, loader),
     ...libraries.map((name) => file(`/lib/${directory}/${name}`)),
-    file(`/usr/lib/${directory}/libstdc++.so.6`),
+    ...['libatomic.so.1', 'libstdc++.so.6'].map((name) => file(`/usr/lib/${directory}/${name}`)),
   ]);
   const certificates = { content: `${rootCertificates.join('\n')}\n` };
   const files = nodeFiles(await nodeBinary(`linux/${architecture}`), found, certificates);

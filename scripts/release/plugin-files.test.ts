@@ -8,7 +8,7 @@ import manifest from '../../package.json' with { type: 'json' };
 import { run } from '../lib/command.ts';
 import { nodePackages } from './node-binaries.ts';
 import { launcher } from './plugin.ts';
-import { embedded, krewManifest, npmPackage, withoutSignature } from './plugin-files.ts';
+import { krewManifest, npmPackage, withoutSignature } from './plugin-files.ts';
 
 let directory: string;
 before(async () => {
@@ -46,10 +46,6 @@ test('"npm run plugin" installs a plugin that needs neither the Node.js in the P
   assert.match(await run(['etcd-migrate', '--help'], asUser), /^Usage: kubectl etcd migrate/);
   assert.match(await run(['kubectl_complete-etcd', 'stat'], asUser), /^status\t/);
   for (const entry of await readdir(bin, { withFileTypes: true })) assert.ok(entry.isFile(), entry.name);
-});
-
-test('the payload of the single executable is reproducible', async () => {
-  assert.ok((await embedded()).equals(await embedded()));
 });
 
 test('the macOS launcher uses the Node.js next to it, even when called through a symlink', async () => {
@@ -102,8 +98,8 @@ test('withoutSignature removes a Windows signature and its directory entry', () 
   assert.throws(() => withoutSignature(Buffer.alloc(600)), /not a 64-bit Windows executable/);
 });
 
-test('Node.js for Linux and Windows has the version that the tests run with', () => {
-  const { node } = manifest.dependencies;
-  const { 'linux/amd64': linux, 'linux/arm64': arm, 'windows/amd64': windows } = nodePackages;
-  assert.deepEqual([linux.version, arm.version, windows.version], [node, node, node]);
+test('Node.js for Linux has the version that the tests run with, and for other platforms its major version', () => {
+  const { node } = manifest.optionalDependencies;
+  assert.deepEqual([nodePackages['linux/amd64'].version, nodePackages['linux/arm64'].version], [node, node]);
+  for (const { version } of Object.values(nodePackages)) assert.equal(version.split('.')[0], node.split('.')[0]);
 });

@@ -1,9 +1,8 @@
 /** The release files of `kubectl etcd`: an npm package, an archive per platform, and a krew manifest. */
 import { createHash } from 'node:crypto';
-import { copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { build } from 'esbuild';
 import { stringify } from 'yaml';
 import manifest from '../../package.json' with { type: 'json' };
@@ -58,10 +57,10 @@ export async function npmPackage(): Promise<Buffer> {
 }
 
 /**
- * Returns the plugin and its lazily loaded files as a single executable application blob. For reproducibility, all
- * paths are relative because they are embedded, and there is no code cache because V8's output varies between runs.
+ * Returns a Node.js binary with the plugin and its lazily loaded files embedded. For reproducibility, all paths are
+ * relative because they are embedded, and there is no code cache because V8's output varies between runs.
  */
-export const embedded = (): Promise<Buffer> =>
+export const singleExecutable = (node: Buffer): Promise<Buffer> =>
   inScratch(async (directory) => {
     const program = await readFile(await bundlePlugin(directory), 'utf8');
     await build({
@@ -69,30 +68,14 @@ export const embedded = (): Promise<Buffer> =>
       absWorkingDir: directory,
       // A shebang line is valid only in a file on disk.
       stdin: { contents: program.replace(/^#!.*\n/, ''), resolveDir: directory },
-      target: 'node24',
+      target: 'node26',
       outfile: 'main.cjs',
     });
-    const config = { main: 'main.cjs', output: 'embedded', disableExperimentalSEAWarning: true };
+    await writeFile(join(directory, 'node'), node, { mode: 0o755 });
+    const config = { main: 'main.cjs', executable: 'node', output: 'program', disableExperimentalSEAWarning: true };
     await writeFile(join(directory, 'config.json'), JSON.stringify(config));
-    await run([process.execPath, '--experimental-sea-config', 'config.json'], { cwd: directory });
-    return readFile(join(directory, 'embedded'));
-  });
-
-/** Returns the Node.js binary for a platform, with the plugin embedded. */
-export const singleExecutable = (system: System): Promise<Buffer> =>
-  inScratch(async (directory) => {
-    const [program, resource] = [join(directory, 'program'), join(directory, 'embedded')];
-    await writeFile(resource, await embedded());
-    const node = await nodeBinary(system);
-    if (system.startsWith('windows/')) await writeFile(program, withoutSignature(await readFile(node)));
-    else await copyFile(node, program);
-    const postject = join(dirname(createRequire(import.meta.url).resolve('postject')), 'cli.js');
-    // Node.js checks this fuse in its own binary to detect an embedded application.
-    const fuse = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
-    await run([process.execPath, postject, program, 'NODE_SEA_BLOB', resource, '--sentinel-fuse', fuse], {
-      timeoutMs: 600_000,
-    });
-    return readFile(program);
+    await run([process.execPath, '--build-sea', 'config.json'], { cwd: directory, timeoutMs: 600_000 });
+    return readFile(join(directory, 'program'));
   });
 
 /**
@@ -123,9 +106,10 @@ async function filesFor(system: System): Promise<ArchivedFiles> {
     LICENSE: { content: await readFile(join(root, 'LICENSE')) },
     'LICENSE.node': { content: await nodeLicense() },
   };
+  const node = await readFile(await nodeBinary(system));
   if (system.startsWith('windows/')) {
     return {
-      [`${pluginName}.exe`]: program(await singleExecutable(system)),
+      [`${pluginName}.exe`]: program(await singleExecutable(withoutSignature(node))),
       [`${migratorName}.cmd`]: program(`@"%~dp0${pluginName}.exe" migrate %*\r\n`),
       ...licenses,
     };
@@ -135,7 +119,7 @@ async function filesFor(system: System): Promise<ArchivedFiles> {
     throw new Error('the bundle lacks an executable');
   if (!system.startsWith('darwin/')) {
     return {
-      [pluginName]: program(await singleExecutable(system)),
+      [pluginName]: program(await singleExecutable(node)),
       [completerName]: completer,
       [migratorName]: migrator,
       ...licenses,
@@ -147,7 +131,7 @@ async function filesFor(system: System): Promise<ArchivedFiles> {
     [migratorName]: migrator,
     [`${pluginName}.cjs`]: { content: script.content },
     ...others,
-    node: program(await readFile(await nodeBinary(system))),
+    node: program(node),
     ...licenses,
   };
 }

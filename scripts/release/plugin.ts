@@ -34,14 +34,10 @@ plugin="$(dirname "$(readlink -f "$0")")/${pluginName}"
 exec "$plugin" migrate "$@"
 `;
 
-/**
- * Node.js supports reaching the API server through a proxy from this version on. Without the check, older versions
- * would fail later with an obscure error.
- */
+/** Without the check, an older Node.js would fail later with an obscure error. */
 const banner = `#!/usr/bin/env node
-var release = process.versions.node.split('.').map(Number);
-if (release[0] < 24 || (release[0] === 24 && release[1] < 5)) {
-  console.error('${pluginName} needs Node 24.5 or later, and this is ' + process.version);
+if (parseInt(process.versions.node, 10) < 26) {
+  console.error('${pluginName} needs Node.js 26 or later, and this is ' + process.version);
   process.exit(1);
 }`;
 
@@ -60,7 +56,7 @@ export const bundled = {
 } satisfies BuildOptions;
 
 /** The Node.js versions that the banner accepts. */
-export const pluginEngines = { node: '>=24.5' };
+export const pluginEngines = { node: '>=26' };
 
 /** The plugin loads these files from its own directory, and only for the commands that need them. */
 const apart: Plugin = {

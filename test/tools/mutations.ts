@@ -19,11 +19,11 @@ export const mutationsOf = (valid: Buffer, offsets = fc.nat(valid.length - 1)): 
     });
 
 /** Asserts that `read` ends for every input, throws nothing but `expected`, and does reject some. */
-export const assertRejectsCleanly = (
+export const assertRejectsCleanly = async (
   inputs: fc.Arbitrary<Buffer>,
   expected: readonly (new (...args: never[]) => Error)[],
   read: (bytes: Buffer) => unknown,
-): void => {
+): Promise<void> => {
   let rejected = 0;
   const property = fc.property(inputs, (bytes) => {
     try {
@@ -33,6 +33,6 @@ export const assertRejectsCleanly = (
       rejected += 1;
     }
   });
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
   assert.ok(rejected > 0);
 };

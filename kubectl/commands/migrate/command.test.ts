@@ -573,10 +573,7 @@ describe('kubectl etcd migrate', () => {
     ],
     [/Secret typo does not exist/, [SETUPS.aenix], { peerSecret: 'typo' }],
     [/--client-secret/, [SETUPS.bitnami, withoutCertManager]],
-    [
-      /sets its own command.*preparing-bitnami/,
-      [(w) => SETUPS.defaultBitnami(w, { command: ['/start.sh'] })],
-    ],
+    [/sets its own command.*preparing-bitnami/, [(w) => SETUPS.defaultBitnami(w, { command: ['/start.sh'] })]],
     [/no start script adds it again/, [(w) => SETUPS.defaultBitnami(w, { command: ['etcd'] })]],
     [/without a volume needs the start script/, [SETUPS.defaultBitnami, withoutVolumes]],
     [

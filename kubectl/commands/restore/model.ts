@@ -339,8 +339,7 @@ export type SourceRequest = Pick<RestoreRequest, 'snapshot' | 'target' | 'skipHa
   Partial<Pick<RestoreRequest, 'store' | 'revision'>>;
 
 type Selection =
-  | { readonly source: Source; readonly loses: string; readonly choice?: Choice }
-  | { readonly refusal: Refusal };
+  { readonly source: Source; readonly loses: string; readonly choice?: Choice } | { readonly refusal: Refusal };
 
 const selectSnapshot = (
   observed: ObservedCluster,

@@ -82,7 +82,7 @@ const KEY_VALUE = { key: 1, createRevision: 2, modRevision: 3, value: 5, lease: 
 export const parseKeyValue = (bytes: Buffer, start = 0, end = bytes.length): KeyValue => {
   let [keyStart, keyEnd, modRevision] = [start, start, 0];
   let lease: bigint | undefined;
-  for (const cursor = new FieldCursor(bytes, start, end); cursor.next(); ) {
+  for (const cursor = new FieldCursor(bytes, start, end); cursor.next();) {
     if (cursor.field === KEY_VALUE.key) ({ start: keyStart, end: keyEnd } = cursor);
     else if (cursor.field === KEY_VALUE.modRevision) modRevision = cursor.value;
     else if (cursor.field === KEY_VALUE.lease) lease = cursor.int64();
@@ -94,7 +94,7 @@ export const parseKeyValue = (bytes: Buffer, start = 0, end = bytes.length): Key
 export const decodeKeyValue = (bytes: Buffer): StoredKey => {
   const { keyStart, keyEnd, modRevision, lease } = parseKeyValue(bytes);
   let [value, createRevision] = [bytes.subarray(0, 0), 0];
-  for (const cursor = new FieldCursor(bytes); cursor.next(); ) {
+  for (const cursor = new FieldCursor(bytes); cursor.next();) {
     if (cursor.field === KEY_VALUE.value) value = bytes.subarray(cursor.start, cursor.end);
     else if (cursor.field === KEY_VALUE.createRevision) createRevision = cursor.value;
   }
@@ -110,7 +110,7 @@ const EVENT = { type: 1, kv: 2 };
 export const parseEvent = (bytes: Buffer, start: number, end: number): KeyEvent => {
   let deleted = false;
   let kv: KeyValue | undefined;
-  for (const cursor = new FieldCursor(bytes, start, end); cursor.next(); ) {
+  for (const cursor = new FieldCursor(bytes, start, end); cursor.next();) {
     if (cursor.field === EVENT.type) deleted = cursor.value === 1;
     else if (cursor.field === EVENT.kv) kv = parseKeyValue(bytes, cursor.start, cursor.end);
   }
@@ -122,7 +122,7 @@ export const parseEvent = (bytes: Buffer, start: number, end: number): KeyEvent 
 export const forEachEventBackwards = (events: Buffer, visit: (event: KeyEvent, index: number) => void): void => {
   // Only the offsets are collected, because a range delete can have a million events.
   const offsets: number[] = [];
-  for (const cursor = new FieldCursor(events); cursor.next(); ) offsets.push(cursor.start, cursor.end);
+  for (const cursor = new FieldCursor(events); cursor.next();) offsets.push(cursor.start, cursor.end);
   for (let at = offsets.length - 2; at >= 0; at -= 2)
     visit(parseEvent(events, offsets[at] ?? 0, offsets[at + 1] ?? 0), at / 2);
 };

@@ -19,8 +19,8 @@ const textField = (field: number, text: string): number[] => {
 };
 
 describe('the fields of a protobuf message', () => {
-  test('are found among arbitrary other fields', () => {
-    fc.assert(
+  test('are found among arbitrary other fields', async () => {
+    await fc.assert(
       fc.property(
         fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
         fc.string(),
@@ -51,8 +51,8 @@ describe('the fields of a protobuf message', () => {
     assert.equal(parseMessageFields(new Uint8Array()).number(3), undefined);
   });
 
-  test('are never read past the end: truncated or random input throws or yields fewer fields, and always terminates', () => {
-    fc.assert(
+  test('are never read past the end: truncated or random input throws or yields fewer fields, and always terminates', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         try {
           parseMessageFields(bytes);

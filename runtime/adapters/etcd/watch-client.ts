@@ -38,7 +38,7 @@ export const splitByRevision = (response: Buffer): readonly WatchedRevision[] =>
 };
 
 const isFragment = (response: Buffer): boolean => {
-  for (const cursor = new FieldCursor(response); cursor.next(); )
+  for (const cursor = new FieldCursor(response); cursor.next();)
     if (cursor.field === RESPONSE.fragment) return cursor.value === 1;
   return false;
 };

@@ -12,7 +12,7 @@ export const steadyWriter = (file: Pick<FileHandle, 'write' | 'datasync'>): ((by
   let unsynced = 0;
   return async (bytes) => {
     // A full volume can cause a short write without an error. The next write then fails with the cause.
-    for (let from = 0; from < bytes.length; ) from += (await file.write(bytes, from)).bytesWritten;
+    for (let from = 0; from < bytes.length;) from += (await file.write(bytes, from)).bytesWritten;
     unsynced += bytes.length;
     if (unsynced < SYNC_EVERY_BYTES) return;
     unsynced = 0;

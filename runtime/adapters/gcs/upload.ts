@@ -60,7 +60,7 @@ type Part = {
 /** The server may keep only the start of a part, and ignores bytes that it already has. */
 const sendPart = async ({ client, action, call }: Upload, url: URL, { bytes, offset, whole }: Part): Promise<void> => {
   const end = offset + bytes.length;
-  for (let from = offset; ; ) {
+  for (let from = offset; ;) {
     const headers = {
       'content-range': `bytes ${from}-${end - 1}/${whole === undefined ? '*' : end}`,
       ...omitUndefined({ 'x-goog-hash': whole?.md5 && `md5=${whole.md5}` }),

@@ -42,7 +42,7 @@ export async function* download(
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let received = 0n;
   let object: ObjectInfo | undefined;
-  for (let stalledAttempts = 0; ; ) {
+  for (let stalledAttempts = 0; ;) {
     const before = received;
     try {
       const { body, ...info } = await source.start(received, object?.version);

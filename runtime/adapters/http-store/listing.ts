@@ -14,7 +14,7 @@ export async function* listPages(
   requestPage: (token: string | undefined) => Promise<Page | undefined>,
 ): AsyncGenerator<StoredObject, void, undefined> {
   const tokens = new Set<string>();
-  for (let token: string | undefined; ; ) {
+  for (let token: string | undefined; ;) {
     const page: Page | undefined = await requestPage(token);
     if (page === undefined) throw incompleteListing(action, 'the response is not a list of objects');
     token = page.next;

@@ -115,7 +115,7 @@ describe('traces over OTLP', () => {
     assert.deepEqual([span?.traceId, span?.spanId, span?.parentSpanId], [parent.traceId, spanId, parent.spanId]);
   });
 
-  it('take the resource, sampler and headers from the standard variables', async () => {
+  it('take the resource and headers from the standard variables', async () => {
     const named = await start({
       OTEL_SERVICE_NAME: 'my-runtime',
       OTEL_RESOURCE_ATTRIBUTES: 'deployment.environment.name=prod',
@@ -129,10 +129,35 @@ describe('traces over OTLP', () => {
     assert.equal(resource?.['service.instance.id'], 'pod-a');
     assert.equal(resource?.['deployment.environment.name'], 'prod');
     assert.equal(receiver.requests[0]?.headers.authorization, 'Bearer sesame');
-    const none = await start({ OTEL_TRACES_SAMPLER: 'always_off' });
-    none.open(root(at)).end(at + 1, {});
-    await none.close();
-    assert.equal(receiver.spans.length, 1);
+  });
+
+  for (const [sampler, ratio, parentSampled, exported] of [
+    ['always_off', '', true, 0],
+    ['always_on', '', false, 1],
+    ['traceidratio', '0', true, 0],
+    ['traceidratio', '', false, 1],
+    ['parentbased_traceidratio', '0', true, 1],
+    ['parentbased_always_off', '', undefined, 0],
+    ['', '', false, 0],
+    ['xray', '', false, 0],
+    ['xray', '', undefined, 1],
+  ] as const) {
+    it(`export ${exported} with the sampler "${sampler}" at "${ratio}" if the parent's flag is ${parentSampled}`, async () => {
+      const tracing = await start({ OTEL_TRACES_SAMPLER: sampler, OTEL_TRACES_SAMPLER_ARG: ratio });
+      const parent = parentSampled === undefined ? {} : { parent: { traceId, spanId, sampled: parentSampled } };
+      tracing.open({ ...root(at), ...parent }).end(at + 1, {});
+      await tracing.close();
+      assert.equal(receiver.spans.length, exported);
+      assert.equal(errors.length, sampler === 'xray' ? 1 : 0, errors.join());
+    });
+  }
+
+  it('take the batch size and the limits on attributes from the standard variables', async () => {
+    const tracing = await start({ OTEL_BSP_MAX_EXPORT_BATCH_SIZE: '1', OTEL_SPAN_ATTRIBUTE_VALUE_LENGTH_LIMIT: '4' });
+    for (let count = 0; count < 3; count++) tracing.open(root(at)).end(at + 1, {});
+    await tracing.close();
+    assert.equal(receiver.requests.length, 3);
+    assert.equal(receiver.spans[0]?.attributes['k8s.namespace.name'], 'team');
   });
 
   it('log one line without headers if the receiver rejects them, and block no work', async () => {

@@ -19,8 +19,9 @@ import {
 } from '@opentelemetry/api';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import { defaultResource, detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources';
-import { BatchSpanProcessor, NodeTracerProvider, RandomIdGenerator } from '@opentelemetry/sdk-trace-node';
+import { BatchSpanProcessor, RandomIdGenerator, TracerProvider } from '@opentelemetry/sdk-trace';
 import type { FinishedSpan, TraceContext, Tracing } from '../../ports/tracing.ts';
+import { batchingFromEnv, limitsFromEnv, samplerFromEnv } from './sdk-settings.ts';
 
 export type OtlpSettings = {
   /** Resource attributes, which the environment can override. */
@@ -102,7 +103,10 @@ export const otlpTracing = ({ resource, version, onError }: OtlpSettings): Traci
   const random = new RandomIdGenerator();
   /** The IDs to assign to the next span. */
   let nextIds: { readonly traceId: string; readonly spanId: string } | undefined;
-  const provider = new NodeTracerProvider({
+  const exporter = new OTLPTraceExporter({ httpAgentOptions: agentOptions(reportError) });
+  const provider = new TracerProvider({
+    sampler: samplerFromEnv(),
+    spanLimits: limitsFromEnv(),
     resource: defaultResource()
       .merge(resourceFromAttributes({ 'service.version': version, ...resource }))
       .merge(detectResources({ detectors: [envDetector] })),
@@ -110,7 +114,7 @@ export const otlpTracing = ({ resource, version, onError }: OtlpSettings): Traci
       generateTraceId: () => nextIds?.traceId ?? random.generateTraceId(),
       generateSpanId: () => nextIds?.spanId ?? random.generateSpanId(),
     },
-    spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter({ httpAgentOptions: agentOptions(reportError) }))],
+    spanProcessors: [new BatchSpanProcessor({ exporter, ...batchingFromEnv() })],
   });
   const tracer = provider.getTracer('etcd-operator-runtime', version);
 

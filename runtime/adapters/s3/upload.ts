@@ -22,7 +22,7 @@ async function* listUploads(
   call: StoreCall | undefined,
 ): AsyncGenerator<MultipartUpload, void, undefined> {
   const seen = new Set<string>();
-  for (let last: MultipartUpload | undefined; ; ) {
+  for (let last: MultipartUpload | undefined; ;) {
     const input = { Bucket: name, Prefix, KeyMarker: last?.Key, UploadIdMarker: last?.UploadId };
     const { Uploads = [], IsTruncated } = await client.send(new ListMultipartUploadsCommand(input), httpOptions(call));
     last = Uploads.at(-1);

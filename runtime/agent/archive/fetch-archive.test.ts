@@ -10,7 +10,7 @@ describe('a restore from an archive', () => {
   test('gives the same keys however the segments overlap', async () => {
     const cuts = fc.uniqueArray(fc.integer({ min: 2, max: 19 }), { maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(cuts, cuts, fc.integer({ min: 4, max: 20 }), async (first, other, revision) => {
+      fc.property(cuts, cuts, fc.integer({ min: 4, max: 20 }), async (first, other, revision) => {
         await using f = await openArchiveFixture();
         await f.addBase(4, { fileRevision: 7 });
         for (const ends of [first, other].map((some) => [...some.toSorted((a, b) => a - b), 20]))

@@ -88,7 +88,7 @@ export class BlockBuilder {
 export const readRecords = (block: Block): LogRecord[] => {
   const bytes = decompressBlock(block);
   const records: LogRecord[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + RECORD.payload + bytes.readUInt32BE(at + RECORD.length);
     const revision = readUint64(bytes, at + RECORD.subject);
     const value = readUint64(bytes, at + RECORD.value);

@@ -26,19 +26,19 @@ const readAll = (blocks: readonly Block[]): LogRecord[] => {
 const withChecksum = (body: Buffer): Buffer => Buffer.concat([body, hash('sha256', body, 'buffer')]);
 
 describe('a segment', () => {
-  test('is read back unchanged, and any change is detected', () => {
+  test('is read back unchanged, and any change is detected', async () => {
     assert.deepEqual(readAll(decodeSegment('a1/name', valid)), records);
     const changed = mutationsOf(valid).filter((bytes) => !bytes.equals(valid));
-    fc.assert(fc.property(changed, (bytes) => assert.throws(() => decodeSegment('a1/name', bytes), RangeError)));
+    await fc.assert(fc.property(changed, (bytes) => assert.throws(() => decodeSegment('a1/name', bytes), RangeError)));
   });
 
-  test('is rejected cleanly if it is malformed despite a valid checksum', () => {
-    assertRejectsCleanly(mutationsOf(valid.subarray(0, -32)), [RangeError, Unrestorable], (body) =>
+  test('is rejected cleanly if it is malformed despite a valid checksum', async () => {
+    await assertRejectsCleanly(mutationsOf(valid.subarray(0, -32)), [RangeError, Unrestorable], (body) =>
       readAll(decodeSegment('a1/name', withChecksum(body))),
     );
     const raw = decompressBlock(toBlock(records));
-    assertRejectsCleanly(mutationsOf(raw), [RangeError], (bytes) => readAll([compressBlock(bytes)]));
-    assertRejectsCleanly(mutationsOf(leased.events), [RangeError], splitByRevision);
+    await assertRejectsCleanly(mutationsOf(raw), [RangeError], (bytes) => readAll([compressBlock(bytes)]));
+    await assertRejectsCleanly(mutationsOf(leased.events), [RangeError], splitByRevision);
   });
 
   test('cannot expand beyond the limit', () => {

@@ -46,7 +46,7 @@ export const decodeSegment = (identity: string, bytes: Buffer): readonly Block[]
   if (version !== VERSION) throw new RangeError('it is not a segment');
   if (storedAs !== identity) throw new RangeError(`it was stored as ${plainText(storedAs, 100)}`);
   const blocks: Block[] = [];
-  for (let at = header(identity).length; at < body.length; ) {
+  for (let at = header(identity).length; at < body.length;) {
     const end = at + BLOCK_HEADER_BYTES + body.readUInt32BE(at);
     if (end > body.length || blocks.length === MAX_BLOCKS) throw new RangeError('a block is out of range');
     blocks.push({ rawBytes: body.readUInt32BE(at + 4), compressed: body.subarray(at + BLOCK_HEADER_BYTES, end) });

@@ -39,7 +39,7 @@ class BufferFull extends Error {
 /** Whether `stored` has all these events, in order. A compaction may have removed some events of a revision. */
 const containsEvents = (stored: Buffer, events: Buffer): boolean => {
   let from = 0;
-  for (const cursor = new FieldCursor(events); from >= 0 && cursor.next(); )
+  for (const cursor = new FieldCursor(events); from >= 0 && cursor.next();)
     from = stored.indexOf(events.subarray(cursor.start, cursor.end), from);
   return from >= 0;
 };

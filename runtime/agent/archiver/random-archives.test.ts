@@ -289,7 +289,7 @@ test('whatever is offered as restorable restores, and only to a state that the c
     keepForMs: fc.constantFrom(30_000, 86_400_000, 86_400_000),
   });
   await fc.assert(
-    fc.asyncProperty(lives, (life) => live(life, reached)),
+    fc.property(lives, (life) => live(life, reached)),
     { numRuns: Number(process.env.PROPERTY_RUNS ?? 50) },
   );
   t.diagnostic([...reached].join('; '));

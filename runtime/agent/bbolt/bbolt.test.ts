@@ -34,9 +34,9 @@ describe('a bbolt file', () => {
       (page, id) => page.readUInt32LE(0) === id && page.readUInt16LE(PAGE.flags) === PAGE_TYPE.branch,
     );
 
-  test('is read back in both directions, and has no branch with a single child', () => {
+  test('is read back in both directions, and has no branch with a single child', async () => {
     const sizes = fc.array(fc.oneof(fc.nat(100), fc.nat(10_000)), { maxLength: 300, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.constantFrom(8, 900), (valueSizes, keySize) => {
         const entries = entriesOf(valueSizes, keySize);
         const file = write(entries);
@@ -53,10 +53,10 @@ describe('a bbolt file', () => {
       assert.ok(write(entriesOf(Array(500).fill(size))).length < 500 * size * 1.25);
   });
 
-  test('is rejected cleanly if it is malformed', () => {
+  test('is rejected cleanly if it is malformed', async () => {
     const file = write(entriesOf(Array(20).fill(900)));
     const headers = fc.tuple(fc.nat(file.length / 4096 - 1), fc.nat(100)).map(([page, at]) => page * 4096 + at);
-    assertRejectsCleanly(mutationsOf(file, headers), [DatabaseDamaged], read);
+    await assertRejectsCleanly(mutationsOf(file, headers), [DatabaseDamaged], read);
   });
 
   test('is rejected if a page is its own child', () => {

@@ -166,7 +166,7 @@ export class BoltWriter implements Disposable {
 
   #writeAt(bytes: Buffer, position: number): void {
     // A full volume can cause a short write without an error. The next write then fails with the cause.
-    for (let at = 0; at < bytes.length; ) at += writeSync(this.#file, bytes, at, bytes.length - at, position + at);
+    for (let at = 0; at < bytes.length;) at += writeSync(this.#file, bytes, at, bytes.length - at, position + at);
   }
 }
 

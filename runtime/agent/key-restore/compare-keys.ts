@@ -33,7 +33,7 @@ type Item = { readonly key: Buffer; readonly wanted: StoredKey | undefined; read
 
 async function* listNewerKeys({ members, selector, source }: Comparison): AsyncGenerator<Item, void, undefined> {
   for (const { start: first, end } of selector.ranges) {
-    for (let start: Buffer | undefined = first; start !== undefined; ) {
+    for (let start: Buffer | undefined = first; start !== undefined;) {
       const range: KeyRange = { start, end };
       const { keys } = await members.read((client) => client.listKeys(range, LISTED_KEYS));
       for (const { key } of keys)

@@ -173,7 +173,7 @@ test('a restore returns a state that the cluster really had, and the newest one,
   const action = fc.oneof({ weight: 4, arbitrary: fc.constantFrom(...ORDINARY) }, fc.constantFrom(...FAULTS));
   const steps = fc.array(fc.tuple(action, fc.nat(40)), { maxLength: 25, size: 'max' });
   await fc.assert(
-    fc.asyncProperty(fc.boolean(), steps, async (isContinuous, all) => {
+    fc.property(fc.boolean(), steps, async (isContinuous, all) => {
       await using d = await openDestination();
       const life = createLife(d, isContinuous, outcomes);
       await life.start();

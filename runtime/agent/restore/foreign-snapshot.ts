@@ -24,7 +24,7 @@ export type ForeignFile = {
 const identify = async (chunks: Bytes): Promise<{ format: FileFormat; bytes: Bytes; close(): Promise<unknown> }> => {
   const source = chunks[Symbol.asyncIterator]();
   const first: Uint8Array[] = [];
-  for (let length = 0; length < HEAD_BYTES; ) {
+  for (let length = 0; length < HEAD_BYTES;) {
     const { done, value } = await source.next();
     if (done === true) break;
     first.push(value);

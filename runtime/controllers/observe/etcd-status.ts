@@ -40,7 +40,7 @@ export const requestStatus = async (
   signal: AbortSignal,
   deadlineMs = STATUS_DEADLINE_MS,
 ): Promise<{ readonly etcd: ObservedPod['etcd']; readonly error?: unknown }> => {
-  for (let triedBundles = 0; ; ) {
+  for (let triedBundles = 0; ;) {
     const loginNumber = ctx.clientFactory.loginNumber(cluster);
     try {
       return { etcd: known(await ctx.clientFactory.client(cluster, pod).status({ signal, deadlineMs })) };

@@ -98,7 +98,7 @@ const setUp = (t: TestContext) => {
   };
   /** Syncs until nothing changes, and returns the first user's certificate. */
   const settle = async (...users: readonly User[]): Promise<UserCertificate | undefined> => {
-    for (let quiet = 0; quiet < 3; ) {
+    for (let quiet = 0; quiet < 3;) {
       const version = store.version;
       await syncOnce(users);
       certManager.work();

@@ -55,9 +55,9 @@ describe('maintenance of an archive', () => {
     assert.deepEqual([expired(119), expired(120)], [[], old]);
   });
 
-  test('retention never breaks a chain, wherever it is interrupted', () => {
+  test('retention never breaks a chain, wherever it is interrupted', async () => {
     const step = fc.tuple(fc.constantFrom('log', 'log', 'base', 'gap'), fc.nat(3), fc.integer({ min: 1, max: 6 }));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 40, size: 'max' }),
         fc.nat(120),

@@ -26,8 +26,8 @@ const NODES = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1', 'd1'];
 const placements = (minLength: number) => fc.array(fc.constantFrom(...NODES), { minLength, maxLength: 9 });
 
 describe('a scale-down by rank', () => {
-  it('keeps three members on as many nodes and zones as possible', () => {
-    fc.assert(
+  it('keeps three members on as many nodes and zones as possible', async () => {
+    await fc.assert(
       fc.property(placements(4), (nodes) => {
         const before = cluster(nodes.join(' '));
         let s = before;
@@ -86,8 +86,8 @@ describe('rebalancing', () => {
     assert.deepEqual(betterPlaces(s, s.occupied[0] as Slot), { avoidNodes: ['a2', 'a3'], avoidZones: [] });
   });
 
-  it('ends without an avoidable risk, whichever allowed node the scheduler picks', () => {
-    fc.assert(
+  it('ends without an avoidable risk, whichever allowed node the scheduler picks', async () => {
+    await fc.assert(
       fc.property(placements(3), fc.shuffledSubarray(NODES, { minLength: 1 }), (initial, nodes) => {
         const voters = [...initial];
         const state = (): ClusterState => cluster(voters.join(' '), nodes.join(' '));

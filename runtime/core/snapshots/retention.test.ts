@@ -99,8 +99,8 @@ describe('retention', () => {
     maxTotalBytes: optional(fc.bigInt({ min: 0n, max: 5_000n })),
   });
 
-  test('never deletes manual snapshots or those of another schedule or cluster', () => {
-    fc.assert(
+  test('never deletes manual snapshots or those of another schedule or cluster', async () => {
+    await fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
         for (const { schedule, clusterUID } of selectRetained(stored, of, by, now).remove) {
           assert.deepEqual([schedule, clusterUID], ['nightly', 'c1']);
@@ -109,8 +109,8 @@ describe('retention', () => {
     );
   });
 
-  test('never deletes the newest complete snapshot, nor anything while there is none', () => {
-    fc.assert(
+  test('never deletes the newest complete snapshot, nor anything while there is none', async () => {
+    await fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
         const own = stored.filter((s) => s.schedule === of.schedule && s.clusterUID === of.clusterUID && s.complete);
         const { remove, keep } = selectRetained(stored, of, by, now);
@@ -121,8 +121,8 @@ describe('retention', () => {
     );
   });
 
-  test('is independent of input order and idempotent', () => {
-    fc.assert(
+  test('is independent of input order and idempotent', async () => {
+    await fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
         const { keep, remove } = selectRetained(stored, of, by, now);
         assert.deepEqual(selectRetained(stored.toReversed(), of, by, now), { keep, remove });
@@ -154,8 +154,8 @@ describe('retention', () => {
       .filter((snapshot, at) => newestFirst.findIndex((other) => name(other) === name(snapshot)) === at)
       .slice(0, count);
 
-  test('keeps exactly what the keep rules select', () => {
-    fc.assert(
+  test('keeps exactly what the keep rules select', async () => {
+    await fc.assert(
       fc.property(snapshots, rules, (stored, { maxAgeMs: _, maxTotalBytes: __, ...by }) => {
         const newestFirst = ownComplete(stored);
         const { keepLast, keepDaily, keepWeekly } = by;
@@ -174,8 +174,8 @@ describe('retention', () => {
     );
   });
 
-  test('lets only the newest snapshot exceed the age and size limits, and deletes no more than they require', () => {
-    fc.assert(
+  test('lets only the newest snapshot exceed the age and size limits, and deletes no more than they require', async () => {
+    await fc.assert(
       fc.property(snapshots, rules, (stored, by) => {
         const { keep } = selectRetained(stored, of, by, now);
         const [newest, ...others] = keep;
@@ -194,8 +194,8 @@ describe('retention', () => {
     );
   });
 
-  test('expires snapshots by the new time after a clock jump, but never the newest', () => {
-    fc.assert(
+  test('expires snapshots by the new time after a clock jump, but never the newest', async () => {
+    await fc.assert(
       fc.property(
         snapshots,
         fc.integer({ min: 0, max: 60 * DAY }),
@@ -210,8 +210,8 @@ describe('retention', () => {
     );
   });
 
-  test('ignores clock jumps if there is no age limit', () => {
-    fc.assert(
+  test('ignores clock jumps if there is no age limit', async () => {
+    await fc.assert(
       fc.property(snapshots, rules, fc.integer({ min: -400 * DAY, max: 400 * DAY }), (stored, by, jump) => {
         const before = selectRetained(stored, of, { ...by, maxAgeMs: undefined }, now);
         const after = selectRetained(stored, of, { ...by, maxAgeMs: undefined }, now + jump);

@@ -533,7 +533,7 @@ describe('a failed scheduled snapshot', () => {
   test('is retried with growing delays, and no more than five failures are kept', () => {
     let state = observed(daily('12:02:00', first));
     const minutes: number[] = [];
-    for (let failedAt = state.now; minutes.length < 7; ) {
+    for (let failedAt = state.now; minutes.length < 7;) {
       const { step, status = state.status } = planSchedule(state);
       if (step.do === 'Wait') state = { ...state, status, now: state.now + (step.recheckMs ?? assert.fail()) };
       else if (step.do === 'Forget')

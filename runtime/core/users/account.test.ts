@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { etcdRoleName } from '../../../api/users.ts';
 import { type EtcdPermission, prefixRange } from '../../ports/etcd.ts';
 import {
@@ -88,8 +88,8 @@ const anyWanted = fc.record({
   credentials: fc.record({ password }),
 });
 
-test("any account of the operator's becomes as wanted despite a crash, and then needs no writes", () => {
-  fc.assert(
+test("any account of the operator's becomes as wanted despite a crash, and then needs no writes", async () => {
+  await fc.assert(
     fc.property(anyStored, fc.option(anyWanted, { nil: undefined }), fc.nat(12), (initial, wanted, crashAfter) => {
       const stored: Stored = structuredClone(initial);
       const isForeign = stored.user !== undefined && stored.role === undefined;
@@ -108,8 +108,8 @@ test("any account of the operator's becomes as wanted despite a crash, and then 
   );
 });
 
-test('without credentials, no user is created or deleted and no password is set', () => {
-  fc.assert(
+test('without credentials, no user is created or deleted and no password is set', async () => {
+  await fc.assert(
     fc.property(anyStored, anyWanted, (stored, { permissions }) => {
       const writes = run(structuredClone(stored), { permissions, credentials: undefined });
       assert.deepEqual(
@@ -141,7 +141,7 @@ test('a change of permissions ends watches only if it takes readable keys away',
   const revokes = (present: readonly EtcdPermission[], ...grants: readonly Grant[]): boolean => {
     const wanted = { permissions: grants.map(([prefix, access]) => ({ prefix, access })), credentials: undefined };
     let account: Account = { hasUser: true, hasRole: true, roles: [ROLE], permissions: present };
-    for (let step = nextAccountStep(owner, account, wanted); step && !isRead(step); ) {
+    for (let step = nextAccountStep(owner, account, wanted); step && !isRead(step);) {
       if (revokesReads(step, wanted)) return true;
       account = afterWrite(owner, account, step);
       step = nextAccountStep(owner, account, wanted);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type Admission,
   admitUsers,
@@ -74,7 +74,7 @@ test('the limit counts each namespace, prefers users in force and then the oldes
   assert.deepEqual(reasons(0), ['TooManyUsers', 'TooManyUsers', undefined, 'TooManyUsers', 'PrefixNotAllowed']);
 });
 
-test('whatever is accepted or kept gives access only to keys that a rule allows', () => {
+test('whatever is accepted or kept gives access only to keys that a rule allows', async () => {
   const path = fc
     .array(fc.constantFrom('shop', 'a', 'ab'), { maxLength: 2 })
     .map((parts) => ['', ...parts, ''].join('/'));
@@ -82,7 +82,7 @@ test('whatever is accepted or kept gives access only to keys that a rule allows'
   const permissions = fc.array(permission, { maxLength: 3 });
   const permits = (all: readonly Permission[], key: string, access: string): boolean =>
     all.some((permission) => key.startsWith(permission.prefix) && permission.access.includes(access));
-  fc.assert(
+  await fc.assert(
     fc.property(permissions, permissions, permissions, path, (rules, requested, grants, key) => {
       const allowUsers = rules.map(({ prefix, access }) => ({
         namespaceSelector: {},

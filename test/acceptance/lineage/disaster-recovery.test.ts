@@ -149,7 +149,7 @@ test(
         const moved = withDiagnostics(to, move()).then(() => true);
         // A step that is killed between two writes starts again, so killing it there every time would never let it end.
         const killedAt = new Set<string>();
-        for (let before = ''; !(await Promise.race([moved, pause(100, false)])); ) {
+        for (let before = ''; !(await Promise.race([moved, pause(100, false)]));) {
           const now = `${await describeProgress(from)}${await describeProgress(to)}`;
           if (now !== before && !killedAt.has(before + now)) await runtime.kill();
           killedAt.add(before + now);

@@ -77,7 +77,7 @@ for (const version of memberEtcdVersions) {
       assert.ok(frozen !== undefined);
       await eventually(() => client(frozen).status());
       const term = async (): Promise<bigint> => (await client(cluster.first).status()).raftTerm;
-      for (let refused = false; !refused; ) {
+      for (let refused = false; !refused;) {
         const before = await eventually(term);
         await processes[2]?.freeze();
         await eventually(() => client(cluster.first).put('first', '2'));
@@ -90,7 +90,7 @@ for (const version of memberEtcdVersions) {
             'the member has received the snapshot',
           ),
         );
-        const refusal = await client(frozen)
+        const refusal: unknown = await client(frozen)
           .put('a', 'b')
           .then(
             () => undefined,

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { LABELS } from '../../../api/names.ts';
 import { memberEtcdVersions } from '../../../scripts/lib/versions.ts';
 import { writer } from '../../e2e/support/client.ts';
@@ -91,9 +91,9 @@ const play = async (ns: TestNamespace, t: TestContext, sequence: Sequence): Prom
   assert.deepEqual(lost, []);
 };
 
-describe('a sequence of commits ends well', { concurrency: 4, skip }, () => {
+describe('a sequence of commits ends well', { concurrency: 4, skip }, async () => {
   const playable = sequences.filter((sequence) => sequence.moves.length >= 3 && canPlay(sequence));
-  for (const sequence of fc.sample(playable, { seed: 1, numRuns: COUNT, unbiased: true })) {
+  for (const sequence of await fc.sample<Sequence>(playable, { seed: 1, numRuns: COUNT, plugins: [fc.unbiased()] })) {
     test(
       `with ${describeShape(sequence.shape)} on etcd ${sequence.version}: ${JSON.stringify(sequence.moves)}`,
       inNamespace('sequence', (ns, t) => play(ns, t, sequence)),

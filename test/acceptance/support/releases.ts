@@ -69,7 +69,7 @@ export async function checkOutRelease(commit: string): Promise<string> {
     await rm(archive);
     return scratch;
   });
-  await run([process.execPath, 'scripts/ready.cjs'], { cwd: directory, ...timeout });
+  await run(['npm', 'run', 'pretest'], { cwd: directory, ...timeout });
   return directory;
 }
 
@@ -79,7 +79,7 @@ async function publishRelease(commit: string): Promise<Published> {
   // The old release's `npm run build` would recompile the Crossplane CLI and overwrite the cached one.
   const script = join(directory, 'scripts/release/build.ts');
   const build = (await import(script)) as typeof import('../../../scripts/release/build.ts');
-  const options = { prefix, tag: commit };
+  const options = { prefix, tag: commit, system: await ownNodeSystem() };
   for (const image of [await build.buildRuntime(options), await build.buildFunctionPackage(crossplane, options)]) {
     await crossplane(['xpkg', 'push', '-f', image.archive, `${image.name}:${image.tag}`]);
   }

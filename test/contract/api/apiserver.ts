@@ -216,7 +216,7 @@ export const startDedicatedServer = async (
 
     const hasExpired = startTimeout(START_DEADLINE_MS);
     const certificate = join(certificates, 'apiserver.crt');
-    for (let ready = false; !ready; ) {
+    for (let ready = false; !ready;) {
       const late = hasExpired();
       for (const [index, name] of ['etcd', 'kube-apiserver'].entries()) {
         const child = children[index];

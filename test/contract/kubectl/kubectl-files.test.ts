@@ -8,7 +8,7 @@ import { writeFile } from 'node:fs/promises';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   CONNECTIONS,
   createTempDir,
@@ -55,7 +55,8 @@ const readWithKubectl = async (input: string | Buffer): Promise<unknown[]> => {
 };
 
 /** A fixed seed keeps the test reproducible. */
-const sample = <T>(arbitrary: fc.Arbitrary<T>, numRuns: number): T[] => fc.sample(arbitrary, { seed: 1, numRuns });
+const sample = <T>(arbitrary: fc.Arbitrary<T>, numRuns: number): Promise<T[]> =>
+  fc.sample(arbitrary, { seed: 1, numRuns });
 const textsOf = (units: readonly string[], maxLength: number): fc.Arbitrary<string> =>
   fc.string({ unit: fc.constantFrom(...units), minLength: 1, maxLength });
 
@@ -74,7 +75,10 @@ describe('kubectl reads', { concurrency: 2 }, () => {
         textsOf(NUMBER_LIKE, 5),
         fc.string({ unit: 'binary' }),
       ];
-      const texts = [...AWKWARD_STRINGS, ...random.flatMap((arbitrary) => sample(arbitrary, 2_000))];
+      const texts = [
+        ...AWKWARD_STRINGS,
+        ...(await Promise.all(random.map((arbitrary) => sample(arbitrary, 2_000)))).flat(),
+      ];
       const pairs = texts.map((text) => [text, text]);
       const object = {
         ...{ apiVersion: 'example.com/v1', kind: 'Thing', metadata: { name: 'a' } },

@@ -80,7 +80,15 @@ for (const architecture of architectures) {
       found.push(entry.name);
     }
     const { directory: libraryDirectory, loader } = libraryPaths[architecture];
-    const libraries = ['libc.so.6', 'libdl.so.2', 'libgcc_s.so.1', 'libm.so.6', 'libpthread.so.0', 'libstdc++.so.6'];
+    const libraries = [
+      'libatomic.so.1',
+      'libc.so.6',
+      'libdl.so.2',
+      'libgcc_s.so.1',
+      'libm.so.6',
+      'libpthread.so.0',
+      'libstdc++.so.6',
+    ];
     assert.deepEqual(found.sort(), [basename(loader), ...libraries, 'node'].sort());
     const versions = [loader, `/lib/${libraryDirectory}/libc.so.6`].map(
       async (file) => /Debian GLIBC [\w.+-]+/.exec(await readFile(join(root, file), 'latin1'))?.[0],

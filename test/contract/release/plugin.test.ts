@@ -1,6 +1,6 @@
 /** Runs the single-executable build of `kubectl etcd` for this machine, with no other files next to it. */
 import assert from 'node:assert/strict';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -8,6 +8,7 @@ import { API_VERSION } from '../../../api/names.ts';
 import { run } from '../../../scripts/lib/command.ts';
 import { architecture } from '../../../scripts/release/image-archive.ts';
 import { release } from '../../../scripts/release/names.ts';
+import { nodeBinary } from '../../../scripts/release/node-binaries.ts';
 import { singleExecutable } from '../../../scripts/release/plugin-files.ts';
 import { startFakeKube } from '../../tools/fakes/fake-kube.ts';
 
@@ -15,10 +16,11 @@ test('the single executable includes all commands, even lazily loaded ones', asy
   const directory = await mkdtemp(join(tmpdir(), 'executable-'));
   const fake = await startFakeKube();
   t.after(() => Promise.all([fake.close(), rm(directory, { recursive: true })]));
+  const node = await readFile(await nodeBinary(architecture === 'arm64' ? 'linux/arm64' : 'linux/amd64'));
+  const program = await singleExecutable(node);
+  assert.ok(program.equals(await singleExecutable(node)), 'the build is not reproducible');
   const binary = join(directory, 'kubectl-etcd');
-  await writeFile(binary, await singleExecutable(architecture === 'arm64' ? 'linux/arm64' : 'linux/amd64'), {
-    mode: 0o755,
-  });
+  await writeFile(binary, program, { mode: 0o755 });
   const config = {
     'current-context': 'one',
     contexts: [{ name: 'one', context: { cluster: 'one', user: 'me', namespace: 'team-a' } }],

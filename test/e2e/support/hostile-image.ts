@@ -15,7 +15,7 @@ const bundleScript = async (): Promise<string> => {
     bundle: true,
     write: false,
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     // Node treats a file without an extension as CommonJS.
     format: 'cjs',
     banner: { js: '#!/usr/local/bin/node' },

@@ -3,7 +3,7 @@
  * pasted into a scenario. Most facts are consistent so that every rule is reached, and the rest contradict each other
  * in every way that the notation allows.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const LETTERS = ['a', 'b', 'c', 'd', 'e'] as const;
 const letter = (ordinal: number): string => LETTERS[ordinal] ?? 'z';

@@ -128,9 +128,9 @@ describe('Argo CD shows', () => {
     });
   }
 
-  test('a member as Degraded if and only if the controller reports a problem with it', () => {
+  test('a member as Degraded if and only if the controller reports a problem with it', async () => {
     const found = { true: 0, false: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(clusterDescriptions, (picture) => {
         const { clusterState } = plan(parseObserved(picture));
         for (const slot of clusterState.slots) {

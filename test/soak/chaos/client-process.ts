@@ -83,7 +83,7 @@ const watch = async (): Promise<void> => {
     const timer = setTimeout(() => idle.abort(), WATCH_IDLE_MS);
     const signal = AbortSignal.any([stopping.signal, idle.signal]);
     const record = ({ revision, events }: WatchedRevision): void => {
-      for (const cursor = new FieldCursor(events); cursor.next(); ) {
+      for (const cursor = new FieldCursor(events); cursor.next();) {
         const { start, end } = parseEvent(events, cursor.start, cursor.end).kv;
         const fields = parseMessageFields(events.subarray(start, end));
         const [key = '', value = ''] = [fields.text(KEY_FIELD), fields.text(VALUE_FIELD)];

@@ -489,7 +489,7 @@ export const fakeKubeStore = (options: StoreOptions = {}): Store => {
   /** Runs the simulated Kubernetes controllers after a change, until they converge. */
   const sweep = (): void => {
     if (options.garbageCollection === false) return;
-    for (let changed = true; changed; ) {
+    for (let changed = true; changed;) {
       changed = false;
       const before = version;
       for (const entry of [...entries.values()]) {

@@ -75,8 +75,8 @@ const eachField = (value: unknown, name: string, check: (found: unknown) => void
 };
 
 describe('names that are made from the name of a cluster', () => {
-  test('fit into host names and labels, also those of the longest cluster', () => {
-    fc.assert(
+  test('fit into host names and labels, also those of the longest cluster', async () => {
+    await fc.assert(
       fc.property(longest, ordinal, token, due, (cluster, number, mark, at) => {
         for (const [what, name] of Object.entries(runtimeNames(cluster, number, mark, at))) {
           assert.match(name, HOST_NAME, what);
@@ -85,8 +85,8 @@ describe('names that are made from the name of a cluster', () => {
     );
   });
 
-  test('fit in all objects that the function renders', () => {
-    fc.assert(
+  test('fit in all objects that the function renders', async () => {
+    await fc.assert(
       fc.property(longest, (cluster) => {
         const objects = rendered(cluster);
         assert.ok(objects.length >= 16, 'the claim makes objects of every kind');
@@ -105,8 +105,8 @@ describe('names that are made from the name of a cluster', () => {
     );
   });
 
-  test('stay as they were for clusters of up to 45 characters, since these names are in use', () => {
-    fc.assert(
+  test('stay as they were for clusters of up to 45 characters, since these names are in use', async () => {
+    await fc.assert(
       fc.property(nameOf(45), ordinal, token, due, (cluster, number, mark, at) => {
         assert.deepEqual(runtimeNames(cluster, number, mark, at), {
           member: `${cluster}-${number}-${mark}`,

@@ -1,7 +1,7 @@
 /** Plays a sequence of commits and events, and checks what has to be true after any of them. */
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import type { EtcdCluster, EtcdClusterSpec } from '../../../../api/generated/etcdcluster.gen.ts';
 import { ANNOTATIONS, IMAGE_CHECK_ROLE, LABELS, ROLE_VOTER } from '../../../../api/names.ts';
@@ -200,4 +200,12 @@ export const runSequence = async (sequence: Sequence): Promise<void> => {
 
 /** Throws with the shortest failing sequence that fast-check finds. */
 export const checkSequences = (seed: number, numRuns: number): Promise<void> =>
-  fc.assert(fc.asyncProperty(sequences, runSequence), { seed, numRuns, unbiased: true, includeErrorInReport: true });
+  fc.assert(
+    fc.property(sequences, (sequence) => runSequence(sequence)),
+    {
+      seed,
+      numRuns,
+      noDefaultPlugins: true,
+      plugins: [fc.unbiased(), fc.defaultReporter({ includeErrorInReport: true })],
+    },
+  );
