@@ -95,8 +95,8 @@ describe('compositions as Crossplane renders them', () => {
       const kind = parse(await readText(etcdCluster)).kind.toLowerCase();
       const printed = await renderer.render({
         etcdCluster,
-        xrd: join(here, `../../xrds/${kind}.yaml`),
-        composition: join(here, `../../compositions/${kind}.yaml`),
+        xrd: join(here, `../../../xrds/${kind}.yaml`),
+        composition: join(here, `../../../compositions/${kind}.yaml`),
         ...(files.includes('observed.yaml') ? { observed: join(directory, 'observed.yaml') } : {}),
         ...(files.includes('required.yaml') ? { required: join(directory, 'required.yaml') } : {}),
       });
