@@ -118,6 +118,8 @@ describe('examples/ with TLS', () => {
         JSON.stringify({ spec: { auth } }),
       ]);
       await waitForAuth(ns, 'secured');
+      // The members then restart, and the script below connects to a Pod's address.
+      await ready(ns, 'secured', { deadlineMs: 240_000 });
       const again = async (name: string): Promise<string> => {
         const pod = (await clientOf(false)).replace('name: etcdctl', `name: ${name}`);
         await ns.kubectl(['apply', '-f', '-'], { input: pod });
