@@ -130,6 +130,7 @@ const ISOLATED: Readonly<Record<string, readonly string[]>> = {
     'runtime/ports/kube.ts',
     'runtime/adapters/kube/',
     'runtime/adapters/no-proxy.ts',
+    'runtime/adapters/server-name.ts',
     'package.json',
   ],
 };

@@ -16,7 +16,12 @@ import { connect } from './access.ts';
 const root = issue({ subject: 'company', isCA: true });
 /** An intermediate CA. As for kubectl, the kubeconfig need not contain the root. */
 const ca = issue({ subject: 'kubernetes', issuer: root, isCA: true });
-const serverCert = issue({ subject: 'api', issuer: ca, usages: [SERVER_AUTH], dnsNames: ['api.internal'] });
+const serverCert = issue({
+  subject: 'api',
+  issuer: ca,
+  usages: [SERVER_AUTH],
+  dnsNames: ['api.internal', '192.0.2.1'],
+});
 const clientCert = issue({ subject: 'people', commonName: 'alice', issuer: ca, usages: [CLIENT_AUTH] });
 
 /** An API server that responds to each request with the caller's identity. */
@@ -76,7 +81,9 @@ const callerIdentity = async (t: TestContext, config: string): Promise<string | 
 test('authenticates with a certificate and a token, and verifies the server against tls-server-name', async (t) => {
   const port = await apiServer(t);
   assert.equal(await callerIdentity(t, await kubeconfig(t, port)), 'alice|Bearer word|bob');
-  await assert.rejects(callerIdentity(t, await kubeconfig(t, port, { 'tls-server-name': 'other' })), /Unavailable/);
+  const named = async (name: string) => callerIdentity(t, await kubeconfig(t, port, { 'tls-server-name': name }));
+  assert.equal(await named('192.0.2.1'), 'alice|Bearer word|bob');
+  for (const other of ['other', '192.0.2.2']) await assert.rejects(named(other), /Unavailable/);
 });
 
 describe('connects as kubectl does', () => {

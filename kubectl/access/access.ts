@@ -5,6 +5,7 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import type { User } from '@kubernetes/client-node/dist/config_types.js';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import type { KubeAccess, KubeCredentials } from '../../runtime/adapters/kube/kube-access.ts';
+import { serverNameOptions } from '../../runtime/adapters/server-name.ts';
 import { readTextFile } from '../files/read.ts';
 import { runCredentialPlugin } from './exec-plugin.ts';
 import { type AccessFlags, createKubeConfig, KubeconfigError, type Login, loadLogin } from './kubeconfig.ts';
@@ -49,7 +50,7 @@ const loadCredentials = async (login: Login, env: NodeJS.ProcessEnv, canPrompt: 
   if (proxy?.protocol === 'https:' || (tls.ca === undefined && tls.rejectUnauthorized !== false))
     setDefaultCACertificates([...getCACertificates(), ...getCACertificates('system'), ...[tls.ca ?? []].flat()]);
   // kubectl also trusts an intermediate CA without its root.
-  const options: AgentOptions = { ...POOL, ...tls, allowPartialTrustChain: true };
+  const options: AgentOptions = { ...POOL, ...tls, ...serverNameOptions(tls.servername), allowPartialTrustChain: true };
   const proxyEnv = proxy && { HTTPS_PROXY: proxy.href, HTTP_PROXY: proxy.href };
   return {
     headers: omitUndefined({

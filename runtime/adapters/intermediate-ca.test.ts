@@ -32,7 +32,7 @@ const leaf = issue({
   subject: 'server',
   issuer: intermediate,
   usages: [SERVER_AUTH],
-  dnsNames: ['localhost', '127.0.0.1'],
+  dnsNames: ['localhost', '127.0.0.1', '192.0.2.1'],
 });
 const served = { cert: leaf.certificate + intermediate.certificate, key: leaf.key };
 
@@ -78,15 +78,18 @@ const accessByKubeconfig = async (t: TestContext, ca: string, port: number, more
 const read = (access: KubeAccess): Promise<unknown> =>
   createKube({ access }).get({ resource: resources.namespaces, name: 'x' });
 
+const etcdAlarms = async (t: TestContext, ca: string, serverName?: string): Promise<void> => {
+  await using stub = await Stub.listen('127.0.0.1', served);
+  stub.respond = () => ({ grpcStatus: 0, body: header });
+  const client = createMemberClient({ url: stub.url, tls: { ca: Buffer.from(ca), serverName } });
+  t.after(() => client.close());
+  await client.alarms({ deadlineMs: 60_000 });
+};
+
 /** Each client rejects if it does not trust the server. */
 const CLIENTS: Readonly<Record<string, (t: TestContext, ca: string) => Promise<unknown>>> = {
-  'the etcd client': async (t, ca) => {
-    await using stub = await Stub.listen('127.0.0.1', served);
-    stub.respond = () => ({ grpcStatus: 0, body: header });
-    const client = createMemberClient({ url: stub.url, tls: { ca: Buffer.from(ca), serverName: 'localhost' } });
-    t.after(() => client.close());
-    await client.alarms({ deadlineMs: 60_000 });
-  },
+  'the etcd client': (t, ca) => etcdAlarms(t, ca, 'localhost'),
+  'the etcd client for an IP address': (t, ca) => etcdAlarms(t, ca),
   'the peer check before a takeover': async (t, ca) => {
     const address = { host: '127.0.0.1', port: await httpsServer(t) };
     const { distrusted } = await peers.greet(address, { ca: Buffer.from(ca) }, AbortSignal.timeout(60_000));
@@ -150,3 +153,21 @@ for (const [name, call] of Object.entries(CLIENTS)) {
     });
   });
 }
+
+describe('an IP address as the server name is verified against the certificate', () => {
+  const ca = intermediate.certificate;
+  const named = async (t: TestContext, name: string): Promise<KubeAccess> =>
+    accessByKubeconfig(t, ca, await httpsServer(t), { 'tls-server-name': name });
+  const clients: Readonly<Record<string, (t: TestContext, name: string) => Promise<unknown>>> = {
+    'by the etcd client': (t, name) => etcdAlarms(t, ca, name),
+    'by the Kubernetes client': async (t, name) => read(await named(t, name)),
+    'for watches': async (t, name) =>
+      (await (await (await named(t, name)).credentials()).shared?.get('/', {}))?.response,
+  };
+  for (const [what, call] of Object.entries(clients)) {
+    test(what, async (t) => {
+      await call(t, '192.0.2.1');
+      await assert.rejects(call(t, '192.0.2.2'), /192\.0\.2\.2 is not in the cert/);
+    });
+  }
+});

@@ -16,11 +16,13 @@ import {
   credentials,
   Metadata,
   type ServiceDefinition,
+  type VerifyOptions,
 } from '@grpc/grpc-js';
 import { Etcd3 } from 'etcd3';
 import { plainText } from '../../../api/util/plain-text.ts';
 import type { EtcdEndpoint, EtcdTls } from '../../ports/etcd.ts';
 import { resolvableURL } from '../resolv-conf.ts';
+import { serverNameOptions } from '../server-name.ts';
 import { sharedContext } from '../tls-context.ts';
 import type { GrpcFailure } from './errors.ts';
 import { type MessageFields, parseMessageFields } from './message-fields.ts';
@@ -75,9 +77,10 @@ function passThrough() {
 const neverAborted = new AbortController().signal;
 
 /** Uses TLS whenever it is configured, even for an `http:` URL, so that a typo cannot send a password in plaintext. */
-const channelCredentials = (url: string, tls: EtcdTls | undefined): ChannelCredentials => {
-  if (tls === undefined) return url.startsWith('https:') ? credentials.createSsl() : credentials.createInsecure();
-  return credentials.createFromSecureContext(sharedContext(tls));
+const channelCredentials = (url: string, tls: EtcdTls | undefined, verify: VerifyOptions): ChannelCredentials => {
+  if (tls === undefined)
+    return url.startsWith('https:') ? credentials.createSsl(null, null, null, verify) : credentials.createInsecure();
+  return credentials.createFromSecureContext(sharedContext(tls), verify);
 };
 
 /**
@@ -112,13 +115,16 @@ const closingSilentSockets = (own: ChannelCredentials): ChannelCredentials => {
   return own;
 };
 
+const addressOf = (url: string): string => url.replace(/^https?:\/\//, '');
+const hostOf = (url: string): string => addressOf(url).replace(/^\[|\]?:\d+$/g, '');
+
 /**
  * Without an address family, gRPC creates a DNS resolver for each channel. With `https:`, etcd3 creates a TLS context
  * that is never used.
  */
 const grpcTarget = (url: string): string => {
-  const address = url.replace(/^https?:\/\//, '');
-  const family = isIP(address.replace(/^\[|\]?:\d+$/g, ''));
+  const address = addressOf(url);
+  const family = isIP(hostOf(url));
   return family === 0 ? address : `ipv${family}:${address}`;
 };
 
@@ -128,18 +134,19 @@ export class EtcdChannel extends Etcd3 {
     let channel: Channel | undefined;
     const dialed = resolvableURL(url);
     const serverName = tls?.serverName ?? (dialed === url ? undefined : new URL(url).hostname);
+    const { servername, ...verify } = serverNameOptions(serverName ?? hostOf(url));
     super({
       hosts: grpcTarget(dialed),
       faultHandling: noRetries,
       grpcOptions: {
         ...channelOptions,
         'grpc.max_receive_message_length': maxMessageBytes,
-        ...(serverName === undefined
-          ? {}
-          : { 'grpc.ssl_target_name_override': serverName, 'grpc.default_authority': serverName }),
+        // grpc-js always sends a server name, so one that no host has stands in for an IP address.
+        'grpc.ssl_target_name_override': servername || 'ip-address.invalid',
+        ...(serverName === undefined ? {} : { 'grpc.default_authority': serverName }),
         // etcd3 creates a client per service, and each would otherwise open its own connection.
         channelFactoryOverride: (address: string, _: unknown, options: object) => {
-          channel ??= new Channel(address, closingSilentSockets(channelCredentials(url, tls)), options);
+          channel ??= new Channel(address, closingSilentSockets(channelCredentials(url, tls, verify)), options);
           return channel;
         },
       },

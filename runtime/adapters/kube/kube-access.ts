@@ -5,6 +5,7 @@ import { type AgentOptions, Agent as HttpsAgent } from 'node:https';
 import type { KubeConfig } from '@kubernetes/client-node/dist/config.js';
 import type { Clock } from '../../ports/clock.ts';
 import { KubeError } from '../../ports/kube.ts';
+import { serverNameOptions } from '../server-name.ts';
 import { systemClock } from '../system-clock.ts';
 import { createSharedConnections, type SharedConnections } from './shared-connections.ts';
 
@@ -96,7 +97,7 @@ const createRenewingAccess = (
       certificates = observed;
       agent =
         server.protocol === 'https:'
-          ? new HttpsAgent({ ...KEEP_ALIVE, ...TRUST, ...identity.tls })
+          ? new HttpsAgent({ ...KEEP_ALIVE, ...TRUST, ...identity.tls, ...serverNameOptions(identity.tls.servername) })
           : new HttpAgent({ ...KEEP_ALIVE });
       shared =
         server.protocol === 'https:' ? createSharedConnections(server, { ...TRUST, ...identity.tls }) : undefined;
@@ -158,7 +159,9 @@ const readIdentity = async (config: KubeConfig): Promise<Identity> => {
   const agent = hasProxy && found.agent instanceof HttpAgent ? found.agent : undefined;
   // client-node forwards only a fixed set of TLS options to its agent.
   if (agent !== undefined && 'options' in agent)
-    Object.assign(agent, { options: { ...(agent.options as AgentOptions), ...TRUST } });
+    Object.assign(agent, {
+      options: { ...(agent.options as AgentOptions), ...TRUST, ...serverNameOptions(tls.servername) },
+    });
   return { headers, tls, agent };
 };
 

@@ -11,9 +11,9 @@ import {
   type IncomingHttpHeaders,
   type IncomingHttpStatusHeader,
 } from 'node:http2';
-import { isIP } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { KubeError } from '../../ports/kube.ts';
+import { serverNameOptions } from '../server-name.ts';
 
 /** kube-apiserver allows 100 concurrent streams per connection, and Node.js would silently queue any more. */
 const MAX_REQUESTS = 100;
@@ -63,7 +63,7 @@ const dial = async (server: URL, tls: ConnectionOptions): Promise<Connection | u
     ...tls,
     host,
     port: Number(server.port || 443),
-    servername: tls.servername ?? (isIP(host) === 0 ? host : ''),
+    ...serverNameOptions(tls.servername ?? host),
     ALPNProtocols: ['h2', 'http/1.1'],
   });
   const timer = setTimeout(() => socket.destroy(unavailable(`not established within ${CONNECT_MS} ms`)), CONNECT_MS);

@@ -160,7 +160,7 @@ describe('a connection to a member', () => {
       const call = expectEtcdError(client.alarms({ deadlineMs: 60_000 }));
       const [socket] = await once(frozen, 'connection');
       t.after(() => socket.destroy());
-      await once(socket, 'data');
+      await once(socket, 'data', { signal: AbortSignal.timeout(20_000) });
       client.close();
       await Promise.all([call, once(socket, 'end', { signal: AbortSignal.timeout(20_000) })]);
     });
