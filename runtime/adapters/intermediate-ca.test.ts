@@ -78,6 +78,20 @@ const accessByKubeconfig = async (t: TestContext, ca: string, port: number, more
 const read = (access: KubeAccess): Promise<unknown> =>
   createKube({ access }).get({ resource: resources.namespaces, name: 'x' });
 
+const readThroughProxy = async (t: TestContext, ca: string, more = {}): Promise<unknown> => {
+  const port = await httpsServer(t);
+  const proxy = createHttpServer().on('connect', (_, client) => {
+    const server = connect(port, '127.0.0.1', () => {
+      client.write('HTTP/1.1 200 OK\r\n\r\n');
+      server.pipe(client).pipe(server);
+    });
+    for (const socket of [server, client]) socket.on('error', () => {});
+  });
+  return read(
+    await accessByKubeconfig(t, ca, port, { ...more, 'proxy-url': `http://127.0.0.1:${await listen(t, proxy)}` }),
+  );
+};
+
 const etcdAlarms = async (t: TestContext, ca: string, serverName?: string): Promise<void> => {
   await using stub = await Stub.listen('127.0.0.1', served);
   stub.respond = () => ({ grpcStatus: 0, body: header });
@@ -102,17 +116,7 @@ const CLIENTS: Readonly<Record<string, (t: TestContext, ca: string) => Promise<u
   },
   'the Kubernetes client with a kubeconfig': async (t, ca) =>
     read(await accessByKubeconfig(t, ca, await httpsServer(t))),
-  'the Kubernetes client behind a proxy': async (t, ca) => {
-    const port = await httpsServer(t);
-    const proxy = createHttpServer().on('connect', (_, client) => {
-      const server = connect(port, '127.0.0.1', () => {
-        client.write('HTTP/1.1 200 OK\r\n\r\n');
-        server.pipe(client).pipe(server);
-      });
-      for (const socket of [server, client]) socket.on('error', () => {});
-    });
-    return read(await accessByKubeconfig(t, ca, port, { 'proxy-url': `http://127.0.0.1:${await listen(t, proxy)}` }));
-  },
+  'the Kubernetes client behind a proxy': readThroughProxy,
   // The SDK opens another connection for a body of 2 MiB or more.
   'the upload of a large snapshot to S3': async (t, ca) => {
     const before = getCACertificates();
@@ -161,6 +165,7 @@ describe('an IP address as the server name is verified against the certificate',
   const clients: Readonly<Record<string, (t: TestContext, name: string) => Promise<unknown>>> = {
     'by the etcd client': (t, name) => etcdAlarms(t, ca, name),
     'by the Kubernetes client': async (t, name) => read(await named(t, name)),
+    'behind a proxy': (t, name) => readThroughProxy(t, ca, { 'tls-server-name': name }),
     'for watches': async (t, name) =>
       (await (await (await named(t, name)).credentials()).shared?.get('/', {}))?.response,
   };
