@@ -110,7 +110,7 @@ const SPEC_CHANGED = {
   type: 'Progressing',
   status: 'True',
   reason: 'SpecChanged' satisfies Reason,
-  message: 'the spec was edited, and the operator has not started the change yet',
+  message: 'the EtcdCluster has changed, and its status has not caught up yet',
 } as const;
 
 const findFalse = (conditions: readonly Condition[], type: ConditionType): Condition | undefined =>

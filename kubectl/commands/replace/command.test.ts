@@ -4,9 +4,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { createHarness, type Harness } from '../../../test/simulated/support/harness.ts';
 import type { Command } from '../../cli/command.ts';
+import { readCluster } from '../../cli/read.ts';
 import { lead } from '../lead/command.ts';
-import { runAs } from '../user.fixture.ts';
+import { NAMESPACE, runAs } from '../user.fixture.ts';
 import { replace, retry } from './command.ts';
+import { followReplacement } from './model.ts';
 
 const withMembers = async (replicas = 3): Promise<Harness> => {
   const harness = createHarness();
@@ -46,6 +48,36 @@ describe('kubectl etcd replace', () => {
     harness.kubelet.makeUnschedulable(/demo-1/);
     const { output: printed } = await run(harness, replace, 'demo-1', () => 'demo-1');
     assert.match(printed.trim().split('\n').at(-1) ?? '', /^Adding the new demo-1\./);
+    harness.close();
+  });
+
+  it('never goes back to an earlier step, between whichever writes it polls', async () => {
+    const harness = await withMembers();
+    const [, former] = incarnations(harness);
+    const reader = { kube: harness.server.kube, signal: new AbortController().signal, deadlineMs: undefined };
+    const lines: string[] = [];
+    harness.intercept(async (_call, proceed) => {
+      const { says } = followReplacement(
+        await readCluster(reader, NAMESPACE, 'demo', harness.clock.now),
+        'demo-1',
+        former,
+      );
+      const line = says.split(/\.( |$)/)[0] ?? '';
+      if (line !== lines.at(-1)) lines.push(line);
+      return proceed();
+    });
+    await run(harness, replace, 'demo-1', () => 'demo-1');
+    assert.deepEqual(
+      lines.filter((line) => !line.includes('replicating')).filter((line, at, all) => line !== all[at - 1]),
+      [
+        'Waiting for the operator to begin the replacement',
+        'Adding a stand-in while demo-1 keeps serving',
+        'Removing the old demo-1 and deleting its volume',
+        'Adding the new demo-1',
+        'The new demo-1 has joined',
+        'demo-1 was replaced',
+      ],
+    );
     harness.close();
   });
 

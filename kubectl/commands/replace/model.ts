@@ -166,12 +166,14 @@ export const followReplacement = (
 ): MemberReplacement => {
   const ref = memberRef(observed, name);
   const member = ifKnown(observed.members)?.find(({ metadata }) => metadata.name === name);
-  const { operation, surge, conditions } = ifKnown(observed.quorum)?.status ?? {};
+  const { operation, surge, conditions, voters } = ifKnown(observed.quorum)?.status ?? {};
   const status = buildStatus(observed);
   const { pod, phase = 'Pending', serving, problem } = status.members?.find((member) => member.name === name) ?? {};
   const isLeaving = member === undefined || member.metadata.deletionTimestamp !== undefined;
   const incarnation = member?.status?.incarnation;
-  const isNew = !isLeaving && incarnation !== undefined && incarnation !== (former ?? surge?.incarnation);
+  // The status of a recreated EtcdMember can stay empty until its member has joined.
+  const isRecreated = !isLeaving && (incarnation === undefined || incarnation !== (former ?? surge?.incarnation));
+  const isNew = isRecreated && incarnation !== undefined;
   const rest = omitUndefined({ incarnation });
   if (isNew && serving === true && operation === undefined && surge?.member !== name) {
     const says = `${name} was replaced. The new member is serving from a new volume${pod === undefined ? '' : `, as Pod ${pod}`}.`;
@@ -183,23 +185,26 @@ export const followReplacement = (
   const isReady = conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True') === true;
   if (member === undefined && observed.members.known && isReady && surge === undefined)
     return buildReport(ref, 'Done', `${name} was replaced by a member with another name.`);
-  if (isNew && serving === true && operation?.kind === 'RemoveMember')
-    return { ...buildReport(ref, 'Running', `Removing the stand-in ${operation.target}.`), ...rest };
-  if (!isNew && surge?.member === name && member !== undefined && serving === true && operation?.target !== name) {
+  const problemText = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
+  if (isRecreated && voters?.includes(name) === true && operation?.target !== name) {
+    const says = `The new ${name} has joined. Waiting for the operator to finish.${problemText}`;
+    return { ...buildReport(ref, 'Running', says), ...rest };
+  }
+  const isRemoving = operation?.target === name || member === undefined || voters?.includes(name) === false;
+  if (!isRecreated && !isRemoving && surge?.member === name && serving === true) {
     const says =
       surge.noRoom === undefined
         ? `Adding a stand-in while ${name} keeps serving.`
         : `There is no room for a stand-in: ${surge.noRoom}`;
     return { ...buildReport(ref, 'Running', says), ...rest };
   }
-  const problemText = problem === undefined ? '' : ` ${problem.reason}: ${problem.message}`;
   // The steps are not numbered, because a short one can pass between two polls.
-  const isAdding = isNew || (operation?.target === name && operation.kind === 'AddMember');
+  const isAdding = isRecreated || (operation?.target === name && operation.kind === 'AddMember');
   const says = isAdding
     ? phase === 'Learner'
       ? `The new ${name} is replicating the data from the others.${problemText}`
       : `Adding the new ${name}.${problemText}`
-    : operation?.target === name || member === undefined
+    : isRemoving
       ? `Removing the old ${name} and deleting its volume.`
       : `Waiting for the operator to begin the replacement.${problemText}`;
   return { ...buildReport(ref, 'Running', says), ...rest };
