@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { root } from '../../../scripts/release/bundle.ts';
 
 const PREFIX = 'ETCD_OPERATOR_BENCH_';
-const PARTS = ['steady', 'restart', 'zone', 'stuck'] as const;
+const PARTS = ['steady', 'commands', 'restart', 'zone', 'stuck'] as const;
 const PROFILES = ['cpu', 'heap'] as const;
 
 export type Settings = {

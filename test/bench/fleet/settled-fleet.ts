@@ -1,7 +1,9 @@
-/** Measures healthy clusters: their steady state, a restart of the runtime and the loss of a zone. */
+/** Measures healthy clusters: their steady state, kubectl commands, a restart of the runtime and the loss of a zone. */
 import { setTimeout as pause } from 'node:timers/promises';
+import { buildDirectory, builds } from '../../../scripts/lib/builds.ts';
+import { openTerminal, readCommands, secondsFor } from '../commands.ts';
 import { type Fleet, startRuntime } from './context.ts';
-import { COMPONENTS, FLEET_PORTS, fetchLocal } from './layout.ts';
+import { COMPONENTS, FLEET_PORTS, fetchLocal, kubeconfigPath } from './layout.ts';
 import { isWhole, MEMBERS, populate } from './populate.ts';
 import {
   countCompositions,
@@ -59,6 +61,35 @@ const measureSteadyState = async (fleet: Fleet, size: number): Promise<void> => 
     print(`${title} memory`, usage.runtime.memoryMiB / base.memoryMiB, 'times', size / base.size);
   }
   await snapshotHeap(fleet, `steady-${size}`);
+};
+
+/** The cluster is one of those with TLS and a backup. */
+const measureCommands = async (fleet: Fleet, size: number): Promise<void> => {
+  const [namespace, name] = ['fleet-0', 'etcd1'];
+  await startWarmRuntime(fleet, size);
+  await waitUntilCalm(fleet, size);
+  const env = {
+    KUBECONFIG: kubeconfigPath(fleet.directory),
+    HOME: fleet.directory,
+    PATH: buildDirectory(builds.kubernetes),
+  };
+  await using terminal = await openTerminal(env, namespace);
+  const record = (what: string, seconds: number): void => print(`${size} settled: ${what}`, seconds, 's');
+  for (const line of readCommands(name)) record(line, await terminal.timeRead(line));
+  const scale = async (replicas: number): Promise<void> => {
+    await terminal.kubectl(`scale etcdcluster ${name} --replicas=${replicas}`);
+    await terminal.kubectl(`wait etcdcluster ${name} --for=jsonpath={.status.readyMembers}=${replicas} --timeout=10m`);
+  };
+  const follower = (): string =>
+    `${name}-${fleet.clusters.get(namespace, name)?.status?.leader === `${name}-0` ? 1 : 0}`;
+  const operations = {
+    lead: () => terminal.kubectl(`etcd lead ${follower()}`),
+    replace: () => terminal.kubectl(`etcd replace ${follower()} --yes`),
+    scaling: () => scale(MEMBERS + 1).then(() => scale(MEMBERS)),
+    defrag: () => terminal.kubectl(`etcd defrag ${name} --all`),
+    'snapshot take': () => terminal.kubectl(`etcd snapshot take ${name}`),
+  };
+  for (const [what, run] of Object.entries(operations)) record(what, await secondsFor(run));
 };
 
 const measureRestart = async (fleet: Fleet, size: number): Promise<void> => {
@@ -131,6 +162,7 @@ export const measureSettledFleet = async (fleet: Fleet, size: number): Promise<v
   }
   await populate(fleet, 'fleet', size);
   if (parts.includes('steady')) await measureSteadyState(fleet, size);
+  if (parts.includes('commands')) await measureCommands(fleet, size);
   if (parts.includes('restart')) await measureRestart(fleet, size);
   if (parts.includes('zone')) await measureZoneLoss(fleet, size);
 };
