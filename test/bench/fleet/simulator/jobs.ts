@@ -1,5 +1,6 @@
-/** Completes every snapshot Job at once with the agent's report, and deletes it after its TTL. */
+/** Completes every snapshot Job and every search for backups at once, with the agent's report. */
 import type { Job } from 'kubernetes-types/batch/v1.js';
+import type { SearchReport } from '../../../../runtime/core/lineage/search.ts';
 import { SNAPSHOT_REQUEST_ENV, type SnapshotRequest } from '../../../../runtime/core/snapshots/snapshot-job.ts';
 import type { AgentReport } from '../../../../runtime/core/snapshots/snapshot-plan.ts';
 import { artifactKey, type SnapshotManifest } from '../../../../runtime/core/store/manifest.ts';
@@ -69,4 +70,16 @@ export const simulateJobs = (kube: Kube): void => {
       return undefined;
     },
   );
+};
+
+const NO_BACKUPS: SearchReport = { message: 'the destination has no backups' };
+
+export const simulateSearches = (kube: Kube): void => {
+  const labelSelector = 'app.kubernetes.io/component=backup-search';
+  startController({ kube, resource: resources.pods, labelSelector }, async ([pod]): Promise<undefined> => {
+    if (pod === undefined || pod.status?.phase === 'Succeeded') return;
+    const terminated = { exitCode: 0, message: JSON.stringify(NO_BACKUPS), finishedAt: timestamp() };
+    const containerStatuses = [{ name: 'report', state: { terminated } }];
+    await writeStatus(kube, resources.pods, pod, { phase: 'Succeeded', containerStatuses });
+  });
 };

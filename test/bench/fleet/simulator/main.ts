@@ -9,7 +9,7 @@ import { versions } from '../../../../scripts/lib/versions.ts';
 import { startDedicatedServer } from '../../../contract/api/apiserver.ts';
 import { FLEET_PORTS, kubeconfigPath, requirePrivateNamespaces } from '../layout.ts';
 import { simulateCertManager } from './certificates.ts';
-import { simulateJobs } from './jobs.ts';
+import { simulateJobs, simulateSearches } from './jobs.ts';
 import { simulateKubelets } from './kubelets.ts';
 import { serveMembers } from './members.ts';
 import { createNodes } from './nodes.ts';
@@ -35,6 +35,7 @@ await createNodes(kube);
 const kubelets = simulateKubelets(api, kube, members.byAddress);
 simulateCertManager(kube);
 simulateJobs(kube);
+simulateSearches(kube);
 simulateClients(members.byAddress);
 
 const routes: Readonly<Record<string, () => unknown>> = {
