@@ -14,6 +14,8 @@ const PREFIX_BYTES = 5;
 const BLOB_FIELD = 3;
 const LENGTH_DELIMITED = 2;
 const IDLE_TIMEOUT_MS = 30_000;
+/** How much etcd may send ahead. HTTP/2's default of 64 KiB per round trip is about 1 MB/s from a distant cluster. */
+const WINDOW_BYTES = 4 * 1024 * 1024;
 
 /** The other fields of a SnapshotResponse are varints or length-delimited too. */
 const readBlob = (message: Buffer): Buffer => {
@@ -56,7 +58,9 @@ export async function* callSnapshot(
   const session = connect(`${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`, {
     ...tls,
     allowPartialTrustChain: true,
+    settings: { initialWindowSize: WINDOW_BYTES },
   });
+  session.once('connect', () => session.setLocalWindowSize(WINDOW_BYTES));
   // The request fails with the same error.
   session.on('error', () => {});
   const request = session.request(
