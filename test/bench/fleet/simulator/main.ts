@@ -9,6 +9,7 @@ import { versions } from '../../../../scripts/lib/versions.ts';
 import { startDedicatedServer } from '../../../contract/api/apiserver.ts';
 import { FLEET_PORTS, kubeconfigPath, requirePrivateNamespaces } from '../layout.ts';
 import { simulateCertManager } from './certificates.ts';
+import { simulateGarbageCollector } from './garbage-collector.ts';
 import { simulateJobs, simulateSearches } from './jobs.ts';
 import { simulateKubelets } from './kubelets.ts';
 import { serveMembers } from './members.ts';
@@ -34,6 +35,7 @@ const members = serveMembers(await (await fetch(`${api.etcdURL}/metrics`)).text(
 await createNodes(kube);
 const kubelets = simulateKubelets(api, kube, members.byAddress);
 simulateCertManager(kube);
+simulateGarbageCollector(kube);
 simulateJobs(kube);
 simulateSearches(kube);
 simulateClients(members.byAddress);
