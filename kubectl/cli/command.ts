@@ -104,14 +104,24 @@ export const serializeReport = async (output: Exclude<Output, 'text'>, report: o
   output === 'json' ? toJson(report) : `---\n${(await import('../files/print.ts')).toYaml(report).trimEnd()}`;
 
 const POLL_INTERVAL_MS = 2_000;
+const MIN_POLL_INTERVAL_MS = 200;
 const CLEAR = '\u001b[H\u001b[2J';
+
+/** Grows with the time waited, so that a short operation ends promptly and a long one costs few requests. */
+export const pollIntervalMs = (waitedMs: number): number =>
+  Math.min(POLL_INTERVAL_MS, Math.max(MIN_POLL_INTERVAL_MS, waitedMs / 20));
 
 /**
  * Waits for the poll interval and polls again. Returns the last result on a transient error, so that an API server
  * restart does not terminate a watch.
  */
-export const pollAgain = async <T>(ctx: CommandContext, poll: () => Promise<T>, last: T): Promise<T> => {
-  await ctx.pause(POLL_INTERVAL_MS);
+export const pollAgain = async <T>(
+  ctx: CommandContext,
+  poll: () => Promise<T>,
+  last: T,
+  intervalMs = POLL_INTERVAL_MS,
+): Promise<T> => {
+  await ctx.pause(intervalMs);
   try {
     return ctx.signal.aborted ? last : await poll();
   } catch (error) {

@@ -57,6 +57,18 @@ describe('a request to the operator', () => {
     }
   });
 
+  it('is polled five times a second at first, and every two seconds in the end', async () => {
+    const { run, ...command } = commandWith(async () => {}, []);
+    const pauses: number[] = [];
+    const clock = {
+      now: () => pauses.reduce((sum, ms) => sum + ms, 0),
+      pause: async (ms: number) => void pauses.push(ms),
+    };
+    const timed: Command = { ...command, run: (ctx, args) => run({ ...ctx, ...clock }, args) };
+    await runAs(createFakeApi(), timed, { options: { timeout: '2m' } });
+    assert.deepEqual([pauses[0], pauses.at(-1)], [200, 2_000]);
+  });
+
   it('has --timeout in every command', () => {
     const tasks = COMMANDS.filter(({ helpFooter }) => helpFooter?.includes(TASK_CODES_TEXT));
     assert.ok(tasks.length > 0);

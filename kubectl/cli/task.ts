@@ -7,7 +7,14 @@ import { STAGE_EXIT_CODES, type TaskProgress } from '../advice/progress.ts';
 import { taskProgressText } from '../advice/progress-text.ts';
 import type { ExitCode } from '../cluster/health.ts';
 import { type Page, sanitize, sanitizeExcept } from '../util/terminal.ts';
-import { type Command, type CommandArgs, type CommandContext, pollAgain, serializeReport } from './command.ts';
+import {
+  type Command,
+  type CommandArgs,
+  type CommandContext,
+  pollAgain,
+  pollIntervalMs,
+  serializeReport,
+} from './command.ts';
 import { CommandError } from './command-error.ts';
 import { durationFlag } from './duration.ts';
 
@@ -93,11 +100,12 @@ const follow = async <R extends TaskProgress>(
   show: (report: R) => void,
   timeoutMs: number,
 ): Promise<R> => {
-  const until = ctx.now() + timeoutMs;
-  for (let found = first; ; found = await pollAgain(ctx, poll, found)) {
+  const began = ctx.now();
+  const waitedMs = (): number => ctx.now() - began;
+  for (let found = first; ; found = await pollAgain(ctx, poll, found, pollIntervalMs(waitedMs()))) {
     show(found);
     if (found.stage !== 'Running' || ctx.signal.aborted) return found;
-    if (ctx.now() >= until) {
+    if (waitedMs() >= timeoutMs) {
       ctx.printError(TIMED_OUT);
       return found;
     }

@@ -1,6 +1,6 @@
 /** Carries out one migration: observe, take the next step, repeat. Only its timers are not stored in the cluster. */
 import { isKubeError, isRejection, isWebhookDown } from '../../runtime/ports/kube.ts';
-import type { CommandContext } from '../cli/command.ts';
+import { type CommandContext, pollIntervalMs } from '../cli/command.ts';
 import { CommandError } from '../cli/command-error.ts';
 import { describeForbidden } from '../cli/task.ts';
 import { type Migration, recordName } from './core/migration.ts';
@@ -150,7 +150,7 @@ const finish = async (
 const poll = async ({ ctx, scope }: Run, state: RunState, limit: Limit | undefined): Promise<void> => {
   const { observed, waiting } = state;
   const pausedAt = ctx.now();
-  await ctx.pause(Math.min(SLOW_POLL_MS, Math.max(FAST_POLL_MS, (pausedAt - (waiting?.since ?? 0)) / 20)));
+  await ctx.pause(pollIntervalMs(pausedAt - (waiting?.since ?? 0)));
   state.observed = withObjects(observed, await refresh(scope, observed.objects, awaitedObjects(observed.migration)));
   state.isStale = true;
   if (limit === 'snapshot') state.snapshotMs += ctx.now() - pausedAt;

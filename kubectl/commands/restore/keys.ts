@@ -4,7 +4,7 @@ import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import type { TaskProgress } from '../../advice/progress.ts';
-import { type CommandArgs, type CommandContext, pollAgain } from '../../cli/command.ts';
+import { type CommandArgs, type CommandContext, pollAgain, pollIntervalMs } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readAll, readCluster } from '../../cli/read.ts';
 import { type Prepared, readTimeout, submitRequest, task } from '../../cli/task.ts';
@@ -37,14 +37,16 @@ const preview = async (
   await submitRequest(() => kube.create(kind, request, createReader(connection, ctx)));
   try {
     let found = request;
-    const until = ctx.now() + timeoutMs;
-    for (let last = ''; ; found = await pollAgain(ctx, () => readRestore(ctx, request), found)) {
+    const began = ctx.now();
+    const waitedMs = (): number => ctx.now() - began;
+    const poll = () => readRestore(ctx, request);
+    for (let last = ''; ; found = await pollAgain(ctx, poll, found, pollIntervalMs(waitedMs()))) {
       if (ctx.signal.aborted) throw new CommandError('Interrupted. Nothing was changed.');
       const progress = describeProgress(found, false, kubectl);
       if (progress.stage !== 'Running') return progress;
       if (progress.says !== last) ctx.printError(sanitize(progress.says));
       last = progress.says;
-      if (ctx.now() >= until)
+      if (waitedMs() >= timeoutMs)
         throw new CommandError('The preview did not finish within the --timeout. Nothing was changed.');
     }
   } finally {
