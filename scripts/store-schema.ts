@@ -50,25 +50,14 @@ const serverSideEncryption = (path: string): Schema => ({
   },
 });
 
-const endpointRules = (path: string, example: string, isSet = ''): Validation[] => [
-  {
-    rule: `${isSet}self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')`,
-    fieldPath: '.endpoint',
-    message: `${path}.endpoint must be a URL; use the form ${example}`,
-  },
-  {
-    rule: `${isSet}!self.endpoint.contains("@")`,
-    fieldPath: '.endpoint',
-    message: `${path}.endpoint must not contain a username or password; use credentialsSecretRef for credentials`,
-  },
-];
-
-const IF_SET = '!has(self.endpoint) || ';
-
-const noQuery = (path: string, isSet = ''): Validation => ({
-  rule: `${isSet}!self.endpoint.contains("?") && !self.endpoint.contains("#")`,
+/**
+ * A pattern would repeat a rejected password in its message. `forbidden` are the characters that introduce credentials:
+ * `@` ends a username and password, and a query can be a shared access signature.
+ */
+const endpointRule = (path: string, example: string, forbidden: '@' | '@?#'): Validation => ({
+  rule: `!has(self.endpoint) || self.endpoint.matches('^https?://[^${forbidden}]*$')`,
   fieldPath: '.endpoint',
-  message: `${path}.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials`,
+  message: `${path}.endpoint must be a URL such as ${example}, without a ${forbidden === '@' ? 'username or password' : 'username, password or query'}; use credentialsSecretRef for credentials`,
 });
 
 const endpoint = (description: string): Schema => ({ type: 'string', minLength: 1, maxLength: 512, description });
@@ -107,7 +96,7 @@ const s3 = ({ path, exact }: StoreField): Schema => ({
   type: 'object',
   description: 'An S3-compatible bucket.',
   required: ['endpoint', 'bucket', ...(exact ? ['key'] : [])],
-  'x-kubernetes-validations': endpointRules(`${path}.s3`, 'https://s3.example.org'),
+  'x-kubernetes-validations': [endpointRule(`${path}.s3`, 'https://s3.example.org', '@')],
   properties: {
     endpoint: endpoint('URL of the server, such as https://s3.example.org.'),
     bucket: { type: 'string', minLength: 1, maxLength: 255, description: 'Name of an existing bucket.' },
@@ -138,7 +127,7 @@ const azure = ({ path, exact }: StoreField): Schema => ({
   type: 'object',
   description: 'A container of Azure Blob Storage.',
   required: ['endpoint', 'container', ...(exact ? ['key'] : [])],
-  'x-kubernetes-validations': [...endpointRules(`${path}.azure`, AZURE_EXAMPLE), noQuery(`${path}.azure`)],
+  'x-kubernetes-validations': [endpointRule(`${path}.azure`, AZURE_EXAMPLE, '@?#')],
   properties: {
     endpoint: endpoint(`URL of the storage account, without the container, such as ${AZURE_EXAMPLE}.`),
     container: { type: 'string', minLength: 3, maxLength: 63, description: 'Name of an existing container.' },
@@ -152,8 +141,7 @@ const gcs = ({ path, exact }: StoreField): Schema => ({
   description: 'A bucket of Google Cloud Storage.',
   required: ['bucket', ...(exact ? ['key'] : [])],
   'x-kubernetes-validations': [
-    ...endpointRules(`${path}.gcs`, GCS_ENDPOINT, IF_SET),
-    noQuery(`${path}.gcs`, IF_SET),
+    endpointRule(`${path}.gcs`, GCS_ENDPOINT, '@?#'),
     {
       rule: "!has(self.workloadIdentityProvider) || has(self.serviceAccountName) && self.serviceAccountName != '' && !has(self.credentialsSecretRef)",
       fieldPath: '.workloadIdentityProvider',

@@ -423,12 +423,9 @@ spec:
                           description: An S3-compatible bucket.
                           required: [endpoint, bucket]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@]*$')"
                               fieldPath: .endpoint
-                              message: spec.backup.destination.s3.endpoint must be a URL; use the form https://s3.example.org
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.backup.destination.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                              message: spec.backup.destination.s3.endpoint must be a URL such as https://s3.example.org, without a username or password; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
                             bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
@@ -465,15 +462,9 @@ spec:
                           description: A container of Azure Blob Storage.
                           required: [endpoint, container]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.backup.destination.azure.endpoint must be a URL; use the form https://ACCOUNT.blob.core.windows.net
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.backup.destination.azure.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.backup.destination.azure.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.backup.destination.azure.endpoint must be a URL such as https://ACCOUNT.blob.core.windows.net, without a username, password or query; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.'}
                             container: {type: string, minLength: 3, maxLength: 63, description: Name of an existing container.}
@@ -496,15 +487,9 @@ spec:
                           description: A bucket of Google Cloud Storage.
                           required: [bucket]
                           x-kubernetes-validations:
-                            - rule: "!has(self.endpoint) || self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')"
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.backup.destination.gcs.endpoint must be a URL; use the form https://storage.googleapis.com
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.backup.destination.gcs.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.backup.destination.gcs.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.backup.destination.gcs.endpoint must be a URL such as https://storage.googleapis.com, without a username, password or query; use credentialsSecretRef for credentials
                             - rule: "!has(self.workloadIdentityProvider) || has(self.serviceAccountName) && self.serviceAccountName != '' && !has(self.credentialsSecretRef)"
                               fieldPath: .workloadIdentityProvider
                               message: spec.backup.destination.gcs.workloadIdentityProvider uses a ServiceAccount's token; set serviceAccountName and remove credentialsSecretRef
@@ -585,12 +570,9 @@ spec:
                               description: An S3-compatible bucket.
                               required: [endpoint, bucket]
                               x-kubernetes-validations:
-                                - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                                - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@]*$')"
                                   fieldPath: .endpoint
-                                  message: spec.backup.second.destination.s3.endpoint must be a URL; use the form https://s3.example.org
-                                - rule: '!self.endpoint.contains("@")'
-                                  fieldPath: .endpoint
-                                  message: spec.backup.second.destination.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                                  message: spec.backup.second.destination.s3.endpoint must be a URL such as https://s3.example.org, without a username or password; use credentialsSecretRef for credentials
                               properties:
                                 endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
                                 bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
@@ -627,15 +609,9 @@ spec:
                               description: A container of Azure Blob Storage.
                               required: [endpoint, container]
                               x-kubernetes-validations:
-                                - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                                - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                                   fieldPath: .endpoint
-                                  message: spec.backup.second.destination.azure.endpoint must be a URL; use the form https://ACCOUNT.blob.core.windows.net
-                                - rule: '!self.endpoint.contains("@")'
-                                  fieldPath: .endpoint
-                                  message: spec.backup.second.destination.azure.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                                - rule: '!self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                                  fieldPath: .endpoint
-                                  message: spec.backup.second.destination.azure.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                                  message: spec.backup.second.destination.azure.endpoint must be a URL such as https://ACCOUNT.blob.core.windows.net, without a username, password or query; use credentialsSecretRef for credentials
                               properties:
                                 endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.'}
                                 container: {type: string, minLength: 3, maxLength: 63, description: Name of an existing container.}
@@ -658,15 +634,9 @@ spec:
                               description: A bucket of Google Cloud Storage.
                               required: [bucket]
                               x-kubernetes-validations:
-                                - rule: "!has(self.endpoint) || self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')"
+                                - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                                   fieldPath: .endpoint
-                                  message: spec.backup.second.destination.gcs.endpoint must be a URL; use the form https://storage.googleapis.com
-                                - rule: '!has(self.endpoint) || !self.endpoint.contains("@")'
-                                  fieldPath: .endpoint
-                                  message: spec.backup.second.destination.gcs.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                                - rule: '!has(self.endpoint) || !self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                                  fieldPath: .endpoint
-                                  message: spec.backup.second.destination.gcs.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                                  message: spec.backup.second.destination.gcs.endpoint must be a URL such as https://storage.googleapis.com, without a username, password or query; use credentialsSecretRef for credentials
                                 - rule: "!has(self.workloadIdentityProvider) || has(self.serviceAccountName) && self.serviceAccountName != '' && !has(self.credentialsSecretRef)"
                                   fieldPath: .workloadIdentityProvider
                                   message: spec.backup.second.destination.gcs.workloadIdentityProvider uses a ServiceAccount's token; set serviceAccountName and remove credentialsSecretRef
@@ -739,12 +709,9 @@ spec:
                               description: An S3-compatible bucket.
                               required: [endpoint, bucket, key]
                               x-kubernetes-validations:
-                                - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                                - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@]*$')"
                                   fieldPath: .endpoint
-                                  message: spec.bootstrap.restore.source.s3.endpoint must be a URL; use the form https://s3.example.org
-                                - rule: '!self.endpoint.contains("@")'
-                                  fieldPath: .endpoint
-                                  message: spec.bootstrap.restore.source.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                                  message: spec.bootstrap.restore.source.s3.endpoint must be a URL such as https://s3.example.org, without a username or password; use credentialsSecretRef for credentials
                               properties:
                                 endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
                                 bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
@@ -770,15 +737,9 @@ spec:
                               description: A container of Azure Blob Storage.
                               required: [endpoint, container, key]
                               x-kubernetes-validations:
-                                - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                                - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                                   fieldPath: .endpoint
-                                  message: spec.bootstrap.restore.source.azure.endpoint must be a URL; use the form https://ACCOUNT.blob.core.windows.net
-                                - rule: '!self.endpoint.contains("@")'
-                                  fieldPath: .endpoint
-                                  message: spec.bootstrap.restore.source.azure.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                                - rule: '!self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                                  fieldPath: .endpoint
-                                  message: spec.bootstrap.restore.source.azure.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                                  message: spec.bootstrap.restore.source.azure.endpoint must be a URL such as https://ACCOUNT.blob.core.windows.net, without a username, password or query; use credentialsSecretRef for credentials
                               properties:
                                 endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.'}
                                 container: {type: string, minLength: 3, maxLength: 63, description: Name of an existing container.}
@@ -801,15 +762,9 @@ spec:
                               description: A bucket of Google Cloud Storage.
                               required: [bucket, key]
                               x-kubernetes-validations:
-                                - rule: "!has(self.endpoint) || self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')"
+                                - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                                   fieldPath: .endpoint
-                                  message: spec.bootstrap.restore.source.gcs.endpoint must be a URL; use the form https://storage.googleapis.com
-                                - rule: '!has(self.endpoint) || !self.endpoint.contains("@")'
-                                  fieldPath: .endpoint
-                                  message: spec.bootstrap.restore.source.gcs.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                                - rule: '!has(self.endpoint) || !self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                                  fieldPath: .endpoint
-                                  message: spec.bootstrap.restore.source.gcs.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                                  message: spec.bootstrap.restore.source.gcs.endpoint must be a URL such as https://storage.googleapis.com, without a username, password or query; use credentialsSecretRef for credentials
                                 - rule: "!has(self.workloadIdentityProvider) || has(self.serviceAccountName) && self.serviceAccountName != '' && !has(self.credentialsSecretRef)"
                                   fieldPath: .workloadIdentityProvider
                                   message: spec.bootstrap.restore.source.gcs.workloadIdentityProvider uses a ServiceAccount's token; set serviceAccountName and remove credentialsSecretRef
@@ -967,12 +922,9 @@ spec:
                           description: An S3-compatible bucket.
                           required: [endpoint, bucket, key]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@]*$')"
                               fieldPath: .endpoint
-                              message: spec.recovery.source.s3.endpoint must be a URL; use the form https://s3.example.org
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.recovery.source.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                              message: spec.recovery.source.s3.endpoint must be a URL such as https://s3.example.org, without a username or password; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
                             bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
@@ -998,15 +950,9 @@ spec:
                           description: A container of Azure Blob Storage.
                           required: [endpoint, container, key]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.recovery.source.azure.endpoint must be a URL; use the form https://ACCOUNT.blob.core.windows.net
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.recovery.source.azure.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.recovery.source.azure.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.recovery.source.azure.endpoint must be a URL such as https://ACCOUNT.blob.core.windows.net, without a username, password or query; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.'}
                             container: {type: string, minLength: 3, maxLength: 63, description: Name of an existing container.}
@@ -1029,15 +975,9 @@ spec:
                           description: A bucket of Google Cloud Storage.
                           required: [bucket, key]
                           x-kubernetes-validations:
-                            - rule: "!has(self.endpoint) || self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')"
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.recovery.source.gcs.endpoint must be a URL; use the form https://storage.googleapis.com
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.recovery.source.gcs.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.recovery.source.gcs.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.recovery.source.gcs.endpoint must be a URL such as https://storage.googleapis.com, without a username, password or query; use credentialsSecretRef for credentials
                             - rule: "!has(self.workloadIdentityProvider) || has(self.serviceAccountName) && self.serviceAccountName != '' && !has(self.credentialsSecretRef)"
                               fieldPath: .workloadIdentityProvider
                               message: spec.recovery.source.gcs.workloadIdentityProvider uses a ServiceAccount's token; set serviceAccountName and remove credentialsSecretRef

@@ -80,230 +80,175 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: versions
-      expression: "has(variables.limits.versions) ? [[variables.was.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value, [value.split('.')].map(parts, int(parts[0]) *
-        1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] <
-        [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
-        int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] >=
-        [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000
-        + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
+      expression: "has(variables.limits.versions) ? [[variables.was, variables.now].map(spec, [spec.?version].filter(field,
+        field.hasValue()).map(field, string(field.value())))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] < [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
+        int(parts[1]) * 1000 + int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] >= [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
+        int(parts[1]) * 1000 + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
         variables.limits.versions.?from.orValue('0.0.0') + ', below ' + variables.limits.versions.?below.orValue('999.0.0')) +
         ')') : []"
     - name: replicas
       expression: "has(variables.limits.replicas) ? [variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?replicas].filter(field,
-        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?replicas].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' +
-        (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?replicas].filter(field, field.hasValue()).map(field, string(field.value())))].map(both, both[1].filter(value,
+        !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ?
+        'none' : variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? [[variables.was.?storage.?size, variables.was.?storage.?growUpTo,
-        variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
-        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+      expression: "has(variables.limits.storageSize) ? [[variables.was, variables.now].map(spec, [spec.?storage.?size,
+        spec.?storage.?growUpTo, spec.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
         quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'volume size ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
     - name: memory
-      expression: "has(variables.limits.memory) ? [[variables.was.?resources.?requests.?memory,
-        variables.was.?resources.?limits.?memory, variables.was.?helperPods.?resources.?requests.?memory,
-        variables.was.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?resources.?requests.?memory,
-        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
-        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+      expression: "has(variables.limits.memory) ? [[variables.was, variables.now].map(spec, [spec.?resources.?requests.?memory,
+        spec.?resources.?limits.?memory, spec.?helperPods.?resources.?requests.?memory,
+        spec.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field, string(field.value())))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value,
         quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'memory request or limit ' + value +
         ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
-      expression: "has(variables.limits.cpu) ? [[variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu,
-        variables.was.?helperPods.?resources.?requests.?cpu, variables.was.?helperPods.?resources.?limits.?cpu].filter(field,
-        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?resources.?requests.?cpu,
-        variables.now.?resources.?limits.?cpu, variables.now.?helperPods.?resources.?requests.?cpu,
-        variables.now.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+      expression: "has(variables.limits.cpu) ? [[variables.was, variables.now].map(spec, [spec.?resources.?requests.?cpu,
+        spec.?resources.?limits.?cpu, spec.?helperPods.?resources.?requests.?cpu,
+        spec.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field, string(field.value())))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value,
         quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'CPU request or limit ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
       expression: "has(variables.limits.storageClasses) ? [variables.limits.storageClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?storage.?storageClassName, variables.was.?helperPods.?proofVolume.?storageClassName].filter(field,
-        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?storage.?storageClassName,
-        variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
-        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'StorageClass ' + value + ' (allowed: ' + (variables.limits.storageClasses.size() == 0 ?
-        'none' : variables.limits.storageClasses.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(',
-        ')) + ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?storage.?storageClassName,
+        spec.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'StorageClass ' + value + ' (allowed: ' +
+        (variables.limits.storageClasses.size() == 0 ? 'none' : variables.limits.storageClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageRepositories
       expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?image.?repository, variables.was.?imageRepository].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?image.?repository, variables.now.?imageRepository].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
-        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.image.repository ' + value + ' (allowed: ' +
-        (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
+        [[variables.was, variables.now].map(spec, [spec.?image.?repository, spec.?imageRepository].filter(field,
+        field.hasValue()).map(field, string(field.value())))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
+        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.image.repository ' + value +
+        ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageTagSuffixes
       expression: "has(variables.limits.imageTagSuffixes) ? [variables.limits.imageTagSuffixes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')].map(before,
-        ([variables.now.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.imageTagSuffix ' +
-        value + ' (allowed: ' + (variables.limits.imageTagSuffixes.size() == 0 ? 'none' :
-        variables.limits.imageTagSuffixes.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?imageTagSuffix.orValue('')].filter(suffix, suffix != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.imageTagSuffix ' + value + ' (allowed: ' +
+        (variables.limits.imageTagSuffixes.size() == 0 ? 'none' : variables.limits.imageTagSuffixes.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageDigests
       expression: "has(variables.limits.imageDigests) ? [variables.limits.imageDigests.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?image.?digests.orValue({})].map(digests, digests.map(tag, string(tag) + '@' +
-        string(digests[tag])))[0]].map(before, ([variables.now.?image.?digests.orValue({})].map(digests, digests.map(tag,
-        string(tag) + '@' + string(digests[tag])))[0]).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size())))[0].map(value, 'spec.image.digests ' + value + ' (allowed: ' +
+        [[variables.was, variables.now].map(spec, [spec.?image.?digests.orValue({})].map(digests, digests.map(tag, string(tag) +
+        '@' + string(digests[tag])))[0])].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.image.digests ' + value + ' (allowed: ' +
         (variables.limits.imageDigests.size() == 0 ? 'none' : variables.limits.imageDigests.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: flags
       expression: "has(variables.limits.flags) ? [variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?options.orValue({}).map(name,
-        {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode': 'auto-compaction-mode', 'autoCompactionRetention':
-        'auto-compaction-retention', 'snapshotCount': 'snapshot-count', 'maxRequestBytes': 'max-request-bytes', 'logLevel':
-        'log-level', 'electionTimeoutMilliseconds': 'election-timeout', 'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval':
-        'watch-progress-notify-interval', 'tlsMinVersion': 'tls-min-version', 'cipherSuites': 'cipher-suites',
-        'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval': 'grpc-keepalive-interval', 'grpcKeepaliveTimeout':
-        'grpc-keepalive-timeout', 'grpcKeepaliveMinTime': 'grpc-keepalive-min-time', 'backendFreelistType':
-        'backend-bbolt-freelist-type', 'metrics': 'metrics', 'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) +
-        variables.was.?extraArgs.orValue({}).map(flag, string(flag).replace('experimental-', ''))].map(before,
-        (variables.now.?options.orValue({}).map(name, {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode':
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?options.orValue({}).map(name, {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode':
         'auto-compaction-mode', 'autoCompactionRetention': 'auto-compaction-retention', 'snapshotCount': 'snapshot-count',
         'maxRequestBytes': 'max-request-bytes', 'logLevel': 'log-level', 'electionTimeoutMilliseconds': 'election-timeout',
         'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval': 'watch-progress-notify-interval', 'tlsMinVersion':
         'tls-min-version', 'cipherSuites': 'cipher-suites', 'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval':
         'grpc-keepalive-interval', 'grpcKeepaliveTimeout': 'grpc-keepalive-timeout', 'grpcKeepaliveMinTime':
         'grpc-keepalive-min-time', 'backendFreelistType': 'backend-bbolt-freelist-type', 'metrics': 'metrics',
-        'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) + variables.now.?extraArgs.orValue({}).map(flag,
-        string(flag).replace('experimental-', ''))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size())))[0].map(value, 'etcd flag ' + value + ' (allowed: ' + (variables.limits.flags.size()
-        == 0 ? 'none' : variables.limits.flags.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', '))
-        + ')') : []"
+        'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) + spec.?extraArgs.orValue({}).map(flag,
+        string(flag).replace('experimental-', '')))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'etcd flag ' + value + ' (allowed: ' +
+        (variables.limits.flags.size() == 0 ? 'none' : variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: priorityClasses
       expression: "has(variables.limits.priorityClasses) ? [variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.priorityClassName ' + value + ' (allowed: ' +
+        [[variables.was, variables.now].map(spec, [spec.?priorityClassName].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.priorityClassName ' + value + ' (allowed: ' +
         (variables.limits.priorityClasses.size() == 0 ? 'none' : variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: tolerations
       expression: "has(variables.limits.tolerations) ? [variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?tolerations.orValue([]).map(each,
-        each.?key.orValue('') == '' ? '*' : each.key)].map(before, (variables.now.?tolerations.orValue([]).map(each,
-        each.?key.orValue('') == '' ? '*' : each.key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
-        parts[1]).split(mark).size())))))[0].map(value, 'spec.tolerations ' + value + ' (allowed: ' +
-        (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ? '*' : each.key))].map(both, both[1].filter(value,
+        !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.tolerations ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' :
+        variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') :
+        []"
     - name: nodeLabels
       expression: "has(variables.limits.nodeLabels) ? [variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?nodeSelector.orValue({}).map(key, key)
-        +
-        variables.was.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
-        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?nodeSelector.orValue({}).map(key, key) +
+        spec.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(term,
+        term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
         string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
         term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')].map(before, (variables.now.?nodeSelector.orValue({}).map(key, key) +
-        variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
-        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
-        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
-        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value ==
-        parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
-        (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size()
+        == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
         parts[1]).split(mark).size())))))[0].map(value, 'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' +
         (variables.limits.nodeLabels.size() == 0 ? 'none' : variables.limits.nodeLabels.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: affinityNamespaces
       expression: "has(variables.limits.affinityNamespaces) ? [variables.limits.affinityNamespaces.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        [[variables.was, variables.now].map(spec,
+        spec.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
         ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
         ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
         ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
-        (variables.now.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.affinity namespace '
-        + value + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
-        variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value,
+        !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.affinity namespace ' + value + ' (allowed: ' +
+        (variables.limits.affinityNamespaces.size() == 0 ? 'none' : variables.limits.affinityNamespaces.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: metadata
       expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?additionalMetadata.?labels.orValue({}).map(key, key) +
-        variables.was.?additionalMetadata.?annotations.orValue({}).map(key, key) +
-        variables.was.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.was.?podMetadata.?annotations.orValue({}).map(key, key)].map(before,
-        (variables.now.?additionalMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?additionalMetadata.?annotations.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?annotations.orValue({}).map(key, key)).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
-        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + '
-        (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?additionalMetadata.?labels.orValue({}).map(key, key) + spec.?additionalMetadata.?annotations.orValue({}).map(key,
+        key) + spec.?podMetadata.?labels.orValue({}).map(key, key) + spec.?podMetadata.?annotations.orValue({}).map(key,
+        key))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        parts[1]).split(mark).size())))))[0].map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + ' (allowed: '
+        + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: issuers
       expression: "has(variables.limits.issuers) ? [variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?tls.?client.?certManager.?serverIssuerRef,
-        variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
-        variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
-        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
-        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])].map(before,
-        ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
-        variables.now.?tls.?client.?certManager.?operatorClientIssuerRef,
-        variables.now.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
-        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
-        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name) + (variables.now.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?tls.?client.?certManager.?serverIssuerRef, spec.?tls.?client.?certManager.?operatorClientIssuerRef,
+        spec.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer, issuer.value()).map(issuer,
+        (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ? issuer.?kind.orValue('Issuer') :
+        string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' + issuer.name) +
+        (spec.?tls.?managed.orValue(false) ? ['Issuer/managed'] : []))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
         value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
         value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.tls issuer ' + value + '
         (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
@@ -311,13 +256,10 @@ spec:
     - name: certificateNames
       expression: "has(variables.limits.certificateNames) ? [variables.limits.certificateNames.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
-        variables.was.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.was.?externalService.?names.orValue([]).map(name, string(name))].map(before,
-        (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
-        variables.now.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.now.?externalService.?names.orValue([]).map(name, string(name))).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        [[variables.was, variables.now].map(spec, spec.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
+        spec.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
+        spec.?externalService.?names.orValue([]).map(name, string(name)))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
         value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || (parts[0] == '' ? [] :
         [\".\"]).all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
         'spec.tls.client.certManager or spec.externalService name ' + value + ' (allowed: ' +
@@ -326,68 +268,50 @@ spec:
     - name: serviceTypes
       expression: "has(variables.limits.serviceTypes) ? [variables.limits.serviceTypes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.externalService.type ' + value + ' (allowed: ' +
+        [[variables.was, variables.now].map(spec, [spec.?externalService.?type].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.externalService.type ' + value + ' (allowed: ' +
         (variables.limits.serviceTypes.size() == 0 ? 'none' : variables.limits.serviceTypes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAnnotations
       expression: "has(variables.limits.serviceAnnotations) ? [variables.limits.serviceAnnotations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?externalService.?annotations.orValue({}).map(key, key)].map(before,
-        (variables.now.?externalService.?annotations.orValue({}).map(key, key)).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
-        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.externalService annotation '
-        + value + ' (allowed: ' + (variables.limits.serviceAnnotations.size() == 0 ? 'none' :
+        [[variables.was, variables.now].map(spec, spec.?externalService.?annotations.orValue({}).map(key, key))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.externalService annotation ' + value + ' (allowed: ' + (variables.limits.serviceAnnotations.size() == 0 ? 'none' :
         variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?tls.?client.?serverSecretRef.?name,
-        variables.was.?tls.?client.?operatorClientSecretRef.?name, variables.was.?tls.?client.?gatewayClientSecretRef.?name,
-        variables.was.?tls.?peer.?secretRef.?name, variables.was.?auth.?rootCredentialsSecretRef.?name,
-        variables.was.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
-        variables.was.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
-        ([variables.now.?tls.?client.?serverSecretRef.?name, variables.now.?tls.?client.?operatorClientSecretRef.?name,
-        variables.now.?tls.?client.?gatewayClientSecretRef.?name, variables.now.?tls.?peer.?secretRef.?name,
-        variables.now.?auth.?rootCredentialsSecretRef.?name, variables.now.?auth.?jwt.?secretRef.?name].filter(field,
-        field.hasValue()).map(field, string(field.value())) + variables.now.?imagePullSecrets.orValue([]).map(secret,
-        secret.?name.orValue('')).filter(name, name != '') + [variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?tls.?client.?serverSecretRef.?name, spec.?tls.?client.?operatorClientSecretRef.?name,
+        spec.?tls.?client.?gatewayClientSecretRef.?name, spec.?tls.?peer.?secretRef.?name,
+        spec.?auth.?rootCredentialsSecretRef.?name, spec.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field,
+        string(field.value())) + spec.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '')
+        + [spec.?backup.?destination, spec.?backup.?second.?destination, spec.?bootstrap.?restore.?source,
+        spec.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
         [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
         store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination,
+        spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
         has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
-        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -395,7 +319,7 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination].filter(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination].filter(store,
         store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
         !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
@@ -411,7 +335,7 @@ spec:
         request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
         [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
-        [variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
         !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
@@ -421,94 +345,54 @@ spec:
         !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
         has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
-        '')].map(before, ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
-        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
-        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
-        [variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
-        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
-        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
-        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
-        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
-        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
-        '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
-        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
-        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + '
+        (allowed: ' + (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: ifBackupExists
       expression: "has(variables.limits.ifBackupExists) ? [variables.limits.ifBackupExists.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' + (variables.limits.ifBackupExists.size()
-        == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?backup.?ifExists].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' +
+        (variables.limits.ifBackupExists.size() == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination,
+        spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination,
+        spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
         (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: allowUsers
-      expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers ||
-        [variables.was.?auth.?allowUsers.orValue([])].map(before, (variables.now.?auth.?allowUsers.orValue([])).filter(value,
-        !(value in before)))[0].size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
+      expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers || [[variables.was, variables.now].map(spec,
+        spec.?auth.?allowUsers.orValue([]))].map(both, both[1].filter(value, !(value in both[0])))[0].size() == 0 ? [] :
+        ['spec.auth.allowUsers (allowed: none)']) : []"
     - name: allowPlaintext
-      expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext ||
-        [[variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)].map(before,
-        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in before)))[0].size() ==
-        0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
+      expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext || [[variables.was, variables.now].map(spec,
+        [spec.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].size() == 0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: "params.spec.mode == 'Enforce' ? variables.versions + variables.replicas + variables.storageSize + variables.memory +
         variables.cpu + variables.storageClasses + variables.imageRepositories + variables.imageTagSuffixes +
@@ -518,12 +402,13 @@ spec:
         variables.storeLocations + variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts +
         variables.allowUsers + variables.allowPlaintext : variables.imageRepositories + variables.serviceAccounts"
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
-        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0 || (!(params.spec.mode == 'Enforce') &&
+        !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
         dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
         !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
@@ -578,230 +463,175 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: versions
-      expression: "has(variables.limits.versions) ? [[variables.was.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value, [value.split('.')].map(parts, int(parts[0]) *
-        1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] <
-        [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
-        int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] >=
-        [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000
-        + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
+      expression: "has(variables.limits.versions) ? [[variables.was, variables.now].map(spec, [spec.?version].filter(field,
+        field.hasValue()).map(field, string(field.value())))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] < [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
+        int(parts[1]) * 1000 + int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] >= [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
+        int(parts[1]) * 1000 + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
         variables.limits.versions.?from.orValue('0.0.0') + ', below ' + variables.limits.versions.?below.orValue('999.0.0')) +
         ')') : []"
     - name: replicas
       expression: "has(variables.limits.replicas) ? [variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?replicas].filter(field,
-        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?replicas].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' +
-        (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?replicas].filter(field, field.hasValue()).map(field, string(field.value())))].map(both, both[1].filter(value,
+        !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ?
+        'none' : variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? [[variables.was.?storage.?size, variables.was.?storage.?growUpTo,
-        variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
-        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+      expression: "has(variables.limits.storageSize) ? [[variables.was, variables.now].map(spec, [spec.?storage.?size,
+        spec.?storage.?growUpTo, spec.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
         quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'volume size ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
     - name: memory
-      expression: "has(variables.limits.memory) ? [[variables.was.?resources.?requests.?memory,
-        variables.was.?resources.?limits.?memory, variables.was.?helperPods.?resources.?requests.?memory,
-        variables.was.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?resources.?requests.?memory,
-        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
-        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+      expression: "has(variables.limits.memory) ? [[variables.was, variables.now].map(spec, [spec.?resources.?requests.?memory,
+        spec.?resources.?limits.?memory, spec.?helperPods.?resources.?requests.?memory,
+        spec.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field, string(field.value())))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value,
         quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'memory request or limit ' + value +
         ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
-      expression: "has(variables.limits.cpu) ? [[variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu,
-        variables.was.?helperPods.?resources.?requests.?cpu, variables.was.?helperPods.?resources.?limits.?cpu].filter(field,
-        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?resources.?requests.?cpu,
-        variables.now.?resources.?limits.?cpu, variables.now.?helperPods.?resources.?requests.?cpu,
-        variables.now.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+      expression: "has(variables.limits.cpu) ? [[variables.was, variables.now].map(spec, [spec.?resources.?requests.?cpu,
+        spec.?resources.?limits.?cpu, spec.?helperPods.?resources.?requests.?cpu,
+        spec.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field, string(field.value())))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value,
         quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'CPU request or limit ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
       expression: "has(variables.limits.storageClasses) ? [variables.limits.storageClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?storage.?storageClassName, variables.was.?helperPods.?proofVolume.?storageClassName].filter(field,
-        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?storage.?storageClassName,
-        variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
-        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'StorageClass ' + value + ' (allowed: ' + (variables.limits.storageClasses.size() == 0 ?
-        'none' : variables.limits.storageClasses.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(',
-        ')) + ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?storage.?storageClassName,
+        spec.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'StorageClass ' + value + ' (allowed: ' +
+        (variables.limits.storageClasses.size() == 0 ? 'none' : variables.limits.storageClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageRepositories
       expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?image.?repository, variables.was.?imageRepository].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?image.?repository, variables.now.?imageRepository].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
-        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.image.repository ' + value + ' (allowed: ' +
-        (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
+        [[variables.was, variables.now].map(spec, [spec.?image.?repository, spec.?imageRepository].filter(field,
+        field.hasValue()).map(field, string(field.value())))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
+        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.image.repository ' + value +
+        ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageTagSuffixes
       expression: "has(variables.limits.imageTagSuffixes) ? [variables.limits.imageTagSuffixes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')].map(before,
-        ([variables.now.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.imageTagSuffix ' +
-        value + ' (allowed: ' + (variables.limits.imageTagSuffixes.size() == 0 ? 'none' :
-        variables.limits.imageTagSuffixes.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?imageTagSuffix.orValue('')].filter(suffix, suffix != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.imageTagSuffix ' + value + ' (allowed: ' +
+        (variables.limits.imageTagSuffixes.size() == 0 ? 'none' : variables.limits.imageTagSuffixes.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageDigests
       expression: "has(variables.limits.imageDigests) ? [variables.limits.imageDigests.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?image.?digests.orValue({})].map(digests, digests.map(tag, string(tag) + '@' +
-        string(digests[tag])))[0]].map(before, ([variables.now.?image.?digests.orValue({})].map(digests, digests.map(tag,
-        string(tag) + '@' + string(digests[tag])))[0]).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size())))[0].map(value, 'spec.image.digests ' + value + ' (allowed: ' +
+        [[variables.was, variables.now].map(spec, [spec.?image.?digests.orValue({})].map(digests, digests.map(tag, string(tag) +
+        '@' + string(digests[tag])))[0])].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.image.digests ' + value + ' (allowed: ' +
         (variables.limits.imageDigests.size() == 0 ? 'none' : variables.limits.imageDigests.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: flags
       expression: "has(variables.limits.flags) ? [variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?options.orValue({}).map(name,
-        {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode': 'auto-compaction-mode', 'autoCompactionRetention':
-        'auto-compaction-retention', 'snapshotCount': 'snapshot-count', 'maxRequestBytes': 'max-request-bytes', 'logLevel':
-        'log-level', 'electionTimeoutMilliseconds': 'election-timeout', 'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval':
-        'watch-progress-notify-interval', 'tlsMinVersion': 'tls-min-version', 'cipherSuites': 'cipher-suites',
-        'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval': 'grpc-keepalive-interval', 'grpcKeepaliveTimeout':
-        'grpc-keepalive-timeout', 'grpcKeepaliveMinTime': 'grpc-keepalive-min-time', 'backendFreelistType':
-        'backend-bbolt-freelist-type', 'metrics': 'metrics', 'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) +
-        variables.was.?extraArgs.orValue({}).map(flag, string(flag).replace('experimental-', ''))].map(before,
-        (variables.now.?options.orValue({}).map(name, {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode':
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?options.orValue({}).map(name, {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode':
         'auto-compaction-mode', 'autoCompactionRetention': 'auto-compaction-retention', 'snapshotCount': 'snapshot-count',
         'maxRequestBytes': 'max-request-bytes', 'logLevel': 'log-level', 'electionTimeoutMilliseconds': 'election-timeout',
         'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval': 'watch-progress-notify-interval', 'tlsMinVersion':
         'tls-min-version', 'cipherSuites': 'cipher-suites', 'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval':
         'grpc-keepalive-interval', 'grpcKeepaliveTimeout': 'grpc-keepalive-timeout', 'grpcKeepaliveMinTime':
         'grpc-keepalive-min-time', 'backendFreelistType': 'backend-bbolt-freelist-type', 'metrics': 'metrics',
-        'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) + variables.now.?extraArgs.orValue({}).map(flag,
-        string(flag).replace('experimental-', ''))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size())))[0].map(value, 'etcd flag ' + value + ' (allowed: ' + (variables.limits.flags.size()
-        == 0 ? 'none' : variables.limits.flags.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', '))
-        + ')') : []"
+        'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) + spec.?extraArgs.orValue({}).map(flag,
+        string(flag).replace('experimental-', '')))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'etcd flag ' + value + ' (allowed: ' +
+        (variables.limits.flags.size() == 0 ? 'none' : variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: priorityClasses
       expression: "has(variables.limits.priorityClasses) ? [variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.priorityClassName ' + value + ' (allowed: ' +
+        [[variables.was, variables.now].map(spec, [spec.?priorityClassName].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.priorityClassName ' + value + ' (allowed: ' +
         (variables.limits.priorityClasses.size() == 0 ? 'none' : variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: tolerations
       expression: "has(variables.limits.tolerations) ? [variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?tolerations.orValue([]).map(each,
-        each.?key.orValue('') == '' ? '*' : each.key)].map(before, (variables.now.?tolerations.orValue([]).map(each,
-        each.?key.orValue('') == '' ? '*' : each.key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
-        parts[1]).split(mark).size())))))[0].map(value, 'spec.tolerations ' + value + ' (allowed: ' +
-        (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ? '*' : each.key))].map(both, both[1].filter(value,
+        !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.tolerations ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' :
+        variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') :
+        []"
     - name: nodeLabels
       expression: "has(variables.limits.nodeLabels) ? [variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?nodeSelector.orValue({}).map(key, key)
-        +
-        variables.was.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
-        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?nodeSelector.orValue({}).map(key, key) +
+        spec.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(term,
+        term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
         string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
         term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')].map(before, (variables.now.?nodeSelector.orValue({}).map(key, key) +
-        variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
-        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
-        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
-        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value ==
-        parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
-        (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size()
+        == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
         parts[1]).split(mark).size())))))[0].map(value, 'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' +
         (variables.limits.nodeLabels.size() == 0 ? 'none' : variables.limits.nodeLabels.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: affinityNamespaces
       expression: "has(variables.limits.affinityNamespaces) ? [variables.limits.affinityNamespaces.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        [[variables.was, variables.now].map(spec,
+        spec.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
         ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
         ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
         ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
-        (variables.now.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.affinity namespace '
-        + value + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
-        variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value,
+        !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.affinity namespace ' + value + ' (allowed: ' +
+        (variables.limits.affinityNamespaces.size() == 0 ? 'none' : variables.limits.affinityNamespaces.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: metadata
       expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?additionalMetadata.?labels.orValue({}).map(key, key) +
-        variables.was.?additionalMetadata.?annotations.orValue({}).map(key, key) +
-        variables.was.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.was.?podMetadata.?annotations.orValue({}).map(key, key)].map(before,
-        (variables.now.?additionalMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?additionalMetadata.?annotations.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?annotations.orValue({}).map(key, key)).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
-        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + '
-        (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?additionalMetadata.?labels.orValue({}).map(key, key) + spec.?additionalMetadata.?annotations.orValue({}).map(key,
+        key) + spec.?podMetadata.?labels.orValue({}).map(key, key) + spec.?podMetadata.?annotations.orValue({}).map(key,
+        key))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        parts[1]).split(mark).size())))))[0].map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + ' (allowed: '
+        + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: issuers
       expression: "has(variables.limits.issuers) ? [variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?tls.?client.?certManager.?serverIssuerRef,
-        variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
-        variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
-        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
-        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])].map(before,
-        ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
-        variables.now.?tls.?client.?certManager.?operatorClientIssuerRef,
-        variables.now.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
-        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
-        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name) + (variables.now.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?tls.?client.?certManager.?serverIssuerRef, spec.?tls.?client.?certManager.?operatorClientIssuerRef,
+        spec.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer, issuer.value()).map(issuer,
+        (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ? issuer.?kind.orValue('Issuer') :
+        string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' + issuer.name) +
+        (spec.?tls.?managed.orValue(false) ? ['Issuer/managed'] : []))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
         value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
         value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.tls issuer ' + value + '
         (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
@@ -809,13 +639,10 @@ spec:
     - name: certificateNames
       expression: "has(variables.limits.certificateNames) ? [variables.limits.certificateNames.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
-        variables.was.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.was.?externalService.?names.orValue([]).map(name, string(name))].map(before,
-        (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
-        variables.now.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.now.?externalService.?names.orValue([]).map(name, string(name))).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        [[variables.was, variables.now].map(spec, spec.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
+        spec.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
+        spec.?externalService.?names.orValue([]).map(name, string(name)))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
         value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || (parts[0] == '' ? [] :
         [\".\"]).all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
         'spec.tls.client.certManager or spec.externalService name ' + value + ' (allowed: ' +
@@ -824,68 +651,50 @@ spec:
     - name: serviceTypes
       expression: "has(variables.limits.serviceTypes) ? [variables.limits.serviceTypes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.externalService.type ' + value + ' (allowed: ' +
+        [[variables.was, variables.now].map(spec, [spec.?externalService.?type].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.externalService.type ' + value + ' (allowed: ' +
         (variables.limits.serviceTypes.size() == 0 ? 'none' : variables.limits.serviceTypes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAnnotations
       expression: "has(variables.limits.serviceAnnotations) ? [variables.limits.serviceAnnotations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?externalService.?annotations.orValue({}).map(key, key)].map(before,
-        (variables.now.?externalService.?annotations.orValue({}).map(key, key)).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
-        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.externalService annotation '
-        + value + ' (allowed: ' + (variables.limits.serviceAnnotations.size() == 0 ? 'none' :
+        [[variables.was, variables.now].map(spec, spec.?externalService.?annotations.orValue({}).map(key, key))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.externalService annotation ' + value + ' (allowed: ' + (variables.limits.serviceAnnotations.size() == 0 ? 'none' :
         variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?tls.?client.?serverSecretRef.?name,
-        variables.was.?tls.?client.?operatorClientSecretRef.?name, variables.was.?tls.?client.?gatewayClientSecretRef.?name,
-        variables.was.?tls.?peer.?secretRef.?name, variables.was.?auth.?rootCredentialsSecretRef.?name,
-        variables.was.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
-        variables.was.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
-        ([variables.now.?tls.?client.?serverSecretRef.?name, variables.now.?tls.?client.?operatorClientSecretRef.?name,
-        variables.now.?tls.?client.?gatewayClientSecretRef.?name, variables.now.?tls.?peer.?secretRef.?name,
-        variables.now.?auth.?rootCredentialsSecretRef.?name, variables.now.?auth.?jwt.?secretRef.?name].filter(field,
-        field.hasValue()).map(field, string(field.value())) + variables.now.?imagePullSecrets.orValue([]).map(secret,
-        secret.?name.orValue('')).filter(name, name != '') + [variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?tls.?client.?serverSecretRef.?name, spec.?tls.?client.?operatorClientSecretRef.?name,
+        spec.?tls.?client.?gatewayClientSecretRef.?name, spec.?tls.?peer.?secretRef.?name,
+        spec.?auth.?rootCredentialsSecretRef.?name, spec.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field,
+        string(field.value())) + spec.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '')
+        + [spec.?backup.?destination, spec.?backup.?second.?destination, spec.?bootstrap.?restore.?source,
+        spec.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
         [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
         store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination,
+        spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
         has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
-        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -893,7 +702,7 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination].filter(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination].filter(store,
         store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
         !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
@@ -909,7 +718,7 @@ spec:
         request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
         [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
-        [variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
         !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
@@ -919,94 +728,54 @@ spec:
         !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
         has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
-        '')].map(before, ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
-        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
-        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
-        [variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
-        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
-        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
-        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
-        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
-        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
-        '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
-        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
-        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + '
+        (allowed: ' + (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: ifBackupExists
       expression: "has(variables.limits.ifBackupExists) ? [variables.limits.ifBackupExists.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' + (variables.limits.ifBackupExists.size()
-        == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?backup.?ifExists].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' +
+        (variables.limits.ifBackupExists.size() == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination,
+        spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination,
+        spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
         (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: allowUsers
-      expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers ||
-        [variables.was.?auth.?allowUsers.orValue([])].map(before, (variables.now.?auth.?allowUsers.orValue([])).filter(value,
-        !(value in before)))[0].size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
+      expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers || [[variables.was, variables.now].map(spec,
+        spec.?auth.?allowUsers.orValue([]))].map(both, both[1].filter(value, !(value in both[0])))[0].size() == 0 ? [] :
+        ['spec.auth.allowUsers (allowed: none)']) : []"
     - name: allowPlaintext
-      expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext ||
-        [[variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)].map(before,
-        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in before)))[0].size() ==
-        0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
+      expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext || [[variables.was, variables.now].map(spec,
+        [spec.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].size() == 0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: "params.spec.mode == 'Enforce' ? variables.versions + variables.replicas + variables.storageSize + variables.memory +
         variables.cpu + variables.storageClasses + variables.imageRepositories + variables.imageTagSuffixes +
@@ -1016,12 +785,13 @@ spec:
         variables.storeLocations + variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts +
         variables.allowUsers + variables.allowPlaintext : variables.imageRepositories + variables.serviceAccounts"
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
-        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0 || (!(params.spec.mode == 'Enforce') &&
+        !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
         dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
         !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
@@ -1079,230 +849,175 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: versions
-      expression: "has(variables.limits.versions) ? [[variables.was.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?version].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value, [value.split('.')].map(parts, int(parts[0]) *
-        1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] <
-        [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
-        int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 + int(parts[2]))[0] >=
-        [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000
-        + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
+      expression: "has(variables.limits.versions) ? [[variables.was, variables.now].map(spec, [spec.?version].filter(field,
+        field.hasValue()).map(field, string(field.value())))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] < [variables.limits.versions.?from.orValue('0.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
+        int(parts[1]) * 1000 + int(parts[2]))[0] || [value.split('.')].map(parts, int(parts[0]) * 1000000 + int(parts[1]) * 1000 +
+        int(parts[2]))[0] >= [variables.limits.versions.?below.orValue('999.0.0').split('.')].map(parts, int(parts[0]) * 1000000 +
+        int(parts[1]) * 1000 + int(parts[2]))[0]).map(value, 'spec.version ' + value + ' (allowed: ' + ('from ' +
         variables.limits.versions.?from.orValue('0.0.0') + ', below ' + variables.limits.versions.?below.orValue('999.0.0')) +
         ')') : []"
     - name: replicas
       expression: "has(variables.limits.replicas) ? [variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?replicas].filter(field,
-        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?replicas].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' +
-        (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?replicas].filter(field, field.hasValue()).map(field, string(field.value())))].map(both, both[1].filter(value,
+        !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ?
+        'none' : variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
+        ')') : []"
     - name: storageSize
-      expression: "has(variables.limits.storageSize) ? [[variables.was.?storage.?size, variables.was.?storage.?growUpTo,
-        variables.was.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?storage.?size, variables.now.?storage.?growUpTo,
-        variables.now.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+      expression: "has(variables.limits.storageSize) ? [[variables.was, variables.now].map(spec, [spec.?storage.?size,
+        spec.?storage.?growUpTo, spec.?helperPods.?proofVolume.?minSize].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
         quantity(value).compareTo(quantity(string(variables.limits.storageSize))) > 0).map(value, 'volume size ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.storageSize)) + ')') : []"
     - name: memory
-      expression: "has(variables.limits.memory) ? [[variables.was.?resources.?requests.?memory,
-        variables.was.?resources.?limits.?memory, variables.was.?helperPods.?resources.?requests.?memory,
-        variables.was.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?resources.?requests.?memory,
-        variables.now.?resources.?limits.?memory, variables.now.?helperPods.?resources.?requests.?memory,
-        variables.now.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+      expression: "has(variables.limits.memory) ? [[variables.was, variables.now].map(spec, [spec.?resources.?requests.?memory,
+        spec.?resources.?limits.?memory, spec.?helperPods.?resources.?requests.?memory,
+        spec.?helperPods.?resources.?limits.?memory].filter(field, field.hasValue()).map(field, string(field.value())))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value,
         quantity(value).compareTo(quantity(string(variables.limits.memory))) > 0).map(value, 'memory request or limit ' + value +
         ' (allowed: ' + ('at most ' + string(variables.limits.memory)) + ')') : []"
     - name: cpu
-      expression: "has(variables.limits.cpu) ? [[variables.was.?resources.?requests.?cpu, variables.was.?resources.?limits.?cpu,
-        variables.was.?helperPods.?resources.?requests.?cpu, variables.was.?helperPods.?resources.?limits.?cpu].filter(field,
-        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?resources.?requests.?cpu,
-        variables.now.?resources.?limits.?cpu, variables.now.?helperPods.?resources.?requests.?cpu,
-        variables.now.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value,
+      expression: "has(variables.limits.cpu) ? [[variables.was, variables.now].map(spec, [spec.?resources.?requests.?cpu,
+        spec.?resources.?limits.?cpu, spec.?helperPods.?resources.?requests.?cpu,
+        spec.?helperPods.?resources.?limits.?cpu].filter(field, field.hasValue()).map(field, string(field.value())))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value,
         quantity(value).compareTo(quantity(string(variables.limits.cpu))) > 0).map(value, 'CPU request or limit ' + value + '
         (allowed: ' + ('at most ' + string(variables.limits.cpu)) + ')') : []"
     - name: storageClasses
       expression: "has(variables.limits.storageClasses) ? [variables.limits.storageClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?storage.?storageClassName, variables.was.?helperPods.?proofVolume.?storageClassName].filter(field,
-        field.hasValue()).map(field, string(field.value()))].map(before, ([variables.now.?storage.?storageClassName,
-        variables.now.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
-        string(field.value()))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
-        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'StorageClass ' + value + ' (allowed: ' + (variables.limits.storageClasses.size() == 0 ?
-        'none' : variables.limits.storageClasses.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(',
-        ')) + ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?storage.?storageClassName,
+        spec.?helperPods.?proofVolume.?storageClassName].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'StorageClass ' + value + ' (allowed: ' +
+        (variables.limits.storageClasses.size() == 0 ? 'none' : variables.limits.storageClasses.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageRepositories
       expression: "has(variables.limits.imageRepositories) ? [variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?image.?repository, variables.was.?imageRepository].filter(field, field.hasValue()).map(field,
-        string(field.value()))].map(before, ([variables.now.?image.?repository, variables.now.?imageRepository].filter(field,
-        field.hasValue()).map(field, string(field.value()))).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
-        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.image.repository ' + value + ' (allowed: ' +
-        (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
+        [[variables.was, variables.now].map(spec, [spec.?image.?repository, spec.?imageRepository].filter(field,
+        field.hasValue()).map(field, string(field.value())))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
+        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.image.repository ' + value +
+        ' (allowed: ' + (variables.limits.imageRepositories.size() == 0 ? 'none' : variables.limits.imageRepositories.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageTagSuffixes
       expression: "has(variables.limits.imageTagSuffixes) ? [variables.limits.imageTagSuffixes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')].map(before,
-        ([variables.now.?imageTagSuffix.orValue('')].filter(suffix, suffix != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.imageTagSuffix ' +
-        value + ' (allowed: ' + (variables.limits.imageTagSuffixes.size() == 0 ? 'none' :
-        variables.limits.imageTagSuffixes.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?imageTagSuffix.orValue('')].filter(suffix, suffix != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.imageTagSuffix ' + value + ' (allowed: ' +
+        (variables.limits.imageTagSuffixes.size() == 0 ? 'none' : variables.limits.imageTagSuffixes.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: imageDigests
       expression: "has(variables.limits.imageDigests) ? [variables.limits.imageDigests.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?image.?digests.orValue({})].map(digests, digests.map(tag, string(tag) + '@' +
-        string(digests[tag])))[0]].map(before, ([variables.now.?image.?digests.orValue({})].map(digests, digests.map(tag,
-        string(tag) + '@' + string(digests[tag])))[0]).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size())))[0].map(value, 'spec.image.digests ' + value + ' (allowed: ' +
+        [[variables.was, variables.now].map(spec, [spec.?image.?digests.orValue({})].map(digests, digests.map(tag, string(tag) +
+        '@' + string(digests[tag])))[0])].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.image.digests ' + value + ' (allowed: ' +
         (variables.limits.imageDigests.size() == 0 ? 'none' : variables.limits.imageDigests.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: flags
       expression: "has(variables.limits.flags) ? [variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?options.orValue({}).map(name,
-        {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode': 'auto-compaction-mode', 'autoCompactionRetention':
-        'auto-compaction-retention', 'snapshotCount': 'snapshot-count', 'maxRequestBytes': 'max-request-bytes', 'logLevel':
-        'log-level', 'electionTimeoutMilliseconds': 'election-timeout', 'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval':
-        'watch-progress-notify-interval', 'tlsMinVersion': 'tls-min-version', 'cipherSuites': 'cipher-suites',
-        'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval': 'grpc-keepalive-interval', 'grpcKeepaliveTimeout':
-        'grpc-keepalive-timeout', 'grpcKeepaliveMinTime': 'grpc-keepalive-min-time', 'backendFreelistType':
-        'backend-bbolt-freelist-type', 'metrics': 'metrics', 'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) +
-        variables.was.?extraArgs.orValue({}).map(flag, string(flag).replace('experimental-', ''))].map(before,
-        (variables.now.?options.orValue({}).map(name, {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode':
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?options.orValue({}).map(name, {'quotaBackendBytes': 'quota-backend-bytes', 'autoCompactionMode':
         'auto-compaction-mode', 'autoCompactionRetention': 'auto-compaction-retention', 'snapshotCount': 'snapshot-count',
         'maxRequestBytes': 'max-request-bytes', 'logLevel': 'log-level', 'electionTimeoutMilliseconds': 'election-timeout',
         'maxTxnOps': 'max-txn-ops', 'watchProgressNotifyInterval': 'watch-progress-notify-interval', 'tlsMinVersion':
         'tls-min-version', 'cipherSuites': 'cipher-suites', 'authTokenTTLSeconds': 'auth-token-ttl', 'grpcKeepaliveInterval':
         'grpc-keepalive-interval', 'grpcKeepaliveTimeout': 'grpc-keepalive-timeout', 'grpcKeepaliveMinTime':
         'grpc-keepalive-min-time', 'backendFreelistType': 'backend-bbolt-freelist-type', 'metrics': 'metrics',
-        'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) + variables.now.?extraArgs.orValue({}).map(flag,
-        string(flag).replace('experimental-', ''))).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size())))[0].map(value, 'etcd flag ' + value + ' (allowed: ' + (variables.limits.flags.size()
-        == 0 ? 'none' : variables.limits.flags.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', '))
-        + ')') : []"
+        'heartbeatIntervalMilliseconds': 'heartbeat-interval'}[name]) + spec.?extraArgs.orValue({}).map(flag,
+        string(flag).replace('experimental-', '')))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'etcd flag ' + value + ' (allowed: ' +
+        (variables.limits.flags.size() == 0 ? 'none' : variables.limits.flags.map(pattern, string(pattern).replace('{namespace}',
+        request.namespace)).join(', ')) + ')') : []"
     - name: priorityClasses
       expression: "has(variables.limits.priorityClasses) ? [variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?priorityClassName].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.priorityClassName ' + value + ' (allowed: ' +
+        [[variables.was, variables.now].map(spec, [spec.?priorityClassName].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.priorityClassName ' + value + ' (allowed: ' +
         (variables.limits.priorityClasses.size() == 0 ? 'none' : variables.limits.priorityClasses.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: tolerations
       expression: "has(variables.limits.tolerations) ? [variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?tolerations.orValue([]).map(each,
-        each.?key.orValue('') == '' ? '*' : each.key)].map(before, (variables.now.?tolerations.orValue([]).map(each,
-        each.?key.orValue('') == '' ? '*' : each.key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
-        parts[1]).split(mark).size())))))[0].map(value, 'spec.tolerations ' + value + ' (allowed: ' +
-        (variables.limits.tolerations.size() == 0 ? 'none' : variables.limits.tolerations.map(pattern,
-        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?tolerations.orValue([]).map(each, each.?key.orValue('') == '' ? '*' : each.key))].map(both, both[1].filter(value,
+        !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.tolerations ' + value + ' (allowed: ' + (variables.limits.tolerations.size() == 0 ? 'none' :
+        variables.limits.tolerations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') :
+        []"
     - name: nodeLabels
       expression: "has(variables.limits.nodeLabels) ? [variables.limits.nodeLabels.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?nodeSelector.orValue({}).map(key, key)
-        +
-        variables.was.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
-        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?nodeSelector.orValue({}).map(key, key) +
+        spec.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(term,
+        term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
         string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
         term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')].map(before, (variables.now.?nodeSelector.orValue({}).map(key, key) +
-        variables.now.?affinity.?nodeAffinity.?requiredDuringSchedulingIgnoredDuringExecution.?nodeSelectorTerms.orValue([]).map(\
-        term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) + term.?matchFields.orValue([]).map(rule,
-        string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?nodeAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.preference).map(term, term.?matchExpressions.orValue([]).map(rule, string(rule.key)) +
-        term.?matchFields.orValue([]).map(rule, string(rule.key))).map(list, list.join(' ')).join(' ').split(' ').filter(text,
-        text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value ==
-        parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
-        (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size()
+        == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
         parts[1]).split(mark).size())))))[0].map(value, 'spec.nodeSelector or spec.affinity node label ' + value + ' (allowed: ' +
         (variables.limits.nodeLabels.size() == 0 ? 'none' : variables.limits.nodeLabels.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: affinityNamespaces
       expression: "has(variables.limits.affinityNamespaces) ? [variables.limits.affinityNamespaces.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        [[variables.was, variables.now].map(spec,
+        spec.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
         ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
         ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
         ')).join(' ').split(' ').filter(text, text != '') +
-        variables.was.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
+        spec.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
         term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
-        (variables.now.?affinity.?podAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?podAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ? ['*'] : [])).map(list, list.join('
-        ')).join(' ').split(' ').filter(text, text != '') +
-        variables.now.?affinity.?podAntiAffinity.?preferredDuringSchedulingIgnoredDuringExecution.orValue([]).map(term,
-        term.podAffinityTerm).map(term, term.?namespaces.orValue([]).map(name, string(name)) + (has(term.namespaceSelector) ?
-        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.affinity namespace '
-        + value + ' (allowed: ' + (variables.limits.affinityNamespaces.size() == 0 ? 'none' :
-        variables.limits.affinityNamespaces.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        ['*'] : [])).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value,
+        !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
+        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size())))[0].map(value, 'spec.affinity namespace ' + value + ' (allowed: ' +
+        (variables.limits.affinityNamespaces.size() == 0 ? 'none' : variables.limits.affinityNamespaces.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: metadata
       expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?additionalMetadata.?labels.orValue({}).map(key, key) +
-        variables.was.?additionalMetadata.?annotations.orValue({}).map(key, key) +
-        variables.was.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.was.?podMetadata.?annotations.orValue({}).map(key, key)].map(before,
-        (variables.now.?additionalMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?additionalMetadata.?annotations.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?labels.orValue({}).map(key, key) +
-        variables.now.?podMetadata.?annotations.orValue({}).map(key, key)).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() ==
-        (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + '
-        (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?additionalMetadata.?labels.orValue({}).map(key, key) + spec.?additionalMetadata.?annotations.orValue({}).map(key,
+        key) + spec.?podMetadata.?labels.orValue({}).map(key, key) + spec.?podMetadata.?annotations.orValue({}).map(key,
+        key))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && (parts[1] == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] +
+        parts[1]).split(mark).size())))))[0].map(value, 'spec.podMetadata or spec.additionalMetadata key ' + value + ' (allowed: '
+        + (variables.limits.metadata.size() == 0 ? 'none' : variables.limits.metadata.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: issuers
       expression: "has(variables.limits.issuers) ? [variables.limits.issuers.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?tls.?client.?certManager.?serverIssuerRef,
-        variables.was.?tls.?client.?certManager.?operatorClientIssuerRef,
-        variables.was.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
-        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
-        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name) + (variables.was.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])].map(before,
-        ([variables.now.?tls.?client.?certManager.?serverIssuerRef,
-        variables.now.?tls.?client.?certManager.?operatorClientIssuerRef,
-        variables.now.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer,
-        issuer.value()).map(issuer, (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ?
-        issuer.?kind.orValue('Issuer') : string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' +
-        issuer.name) + (variables.now.?tls.?managed.orValue(false) ? ['Issuer/managed'] : [])).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?tls.?client.?certManager.?serverIssuerRef, spec.?tls.?client.?certManager.?operatorClientIssuerRef,
+        spec.?tls.?peer.?certManager.?issuerRef].filter(issuer, issuer.hasValue()).map(issuer, issuer.value()).map(issuer,
+        (issuer.?group.orValue('cert-manager.io') == 'cert-manager.io' ? issuer.?kind.orValue('Issuer') :
+        string(issuer.?kind.orValue('Issuer')).lowerAscii() + '.' + issuer.group) + '/' + issuer.name) +
+        (spec.?tls.?managed.orValue(false) ? ['Issuer/managed'] : []))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
         value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
         value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.tls issuer ' + value + '
         (allowed: ' + (variables.limits.issuers.size() == 0 ? 'none' : variables.limits.issuers.map(pattern,
@@ -1310,13 +1025,10 @@ spec:
     - name: certificateNames
       expression: "has(variables.limits.certificateNames) ? [variables.limits.certificateNames.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
-        variables.was.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.was.?externalService.?names.orValue([]).map(name, string(name))].map(before,
-        (variables.now.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
-        variables.now.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
-        variables.now.?externalService.?names.orValue([]).map(name, string(name))).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        [[variables.was, variables.now].map(spec, spec.?tls.?client.?certManager.?dnsNames.orValue([]).map(name, string(name)) +
+        spec.?tls.?client.?certManager.?ipAddresses.orValue([]).map(name, string(name)) +
+        spec.?externalService.?names.orValue([]).map(name, string(name)))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
         value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || (parts[0] == '' ? [] :
         [\".\"]).all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
         'spec.tls.client.certManager or spec.externalService name ' + value + ' (allowed: ' +
@@ -1325,68 +1037,50 @@ spec:
     - name: serviceTypes
       expression: "has(variables.limits.serviceTypes) ? [variables.limits.serviceTypes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?externalService.?type].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.externalService.type ' + value + ' (allowed: ' +
+        [[variables.was, variables.now].map(spec, [spec.?externalService.?type].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.externalService.type ' + value + ' (allowed: ' +
         (variables.limits.serviceTypes.size() == 0 ? 'none' : variables.limits.serviceTypes.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAnnotations
       expression: "has(variables.limits.serviceAnnotations) ? [variables.limits.serviceAnnotations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [variables.was.?externalService.?annotations.orValue({}).map(key, key)].map(before,
-        (variables.now.?externalService.?annotations.orValue({}).map(key, key)).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' || [\"/\"].all(mark,
-        value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value, 'spec.externalService annotation '
-        + value + ' (allowed: ' + (variables.limits.serviceAnnotations.size() == 0 ? 'none' :
+        [[variables.was, variables.now].map(spec, spec.?externalService.?annotations.orValue({}).map(key, key))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
+        'spec.externalService annotation ' + value + ' (allowed: ' + (variables.limits.serviceAnnotations.size() == 0 ? 'none' :
         variables.limits.serviceAnnotations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
         ')') : []"
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?tls.?client.?serverSecretRef.?name,
-        variables.was.?tls.?client.?operatorClientSecretRef.?name, variables.was.?tls.?client.?gatewayClientSecretRef.?name,
-        variables.was.?tls.?peer.?secretRef.?name, variables.was.?auth.?rootCredentialsSecretRef.?name,
-        variables.was.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field, string(field.value())) +
-        variables.was.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '') +
-        [variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name,
-        store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name,
-        store.?gcs.?caBundleSecretRef.?name, store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field,
-        string(field.value()))).map(list, list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before,
-        ([variables.now.?tls.?client.?serverSecretRef.?name, variables.now.?tls.?client.?operatorClientSecretRef.?name,
-        variables.now.?tls.?client.?gatewayClientSecretRef.?name, variables.now.?tls.?peer.?secretRef.?name,
-        variables.now.?auth.?rootCredentialsSecretRef.?name, variables.now.?auth.?jwt.?secretRef.?name].filter(field,
-        field.hasValue()).map(field, string(field.value())) + variables.now.?imagePullSecrets.orValue([]).map(secret,
-        secret.?name.orValue('')).filter(name, name != '') + [variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?tls.?client.?serverSecretRef.?name, spec.?tls.?client.?operatorClientSecretRef.?name,
+        spec.?tls.?client.?gatewayClientSecretRef.?name, spec.?tls.?peer.?secretRef.?name,
+        spec.?auth.?rootCredentialsSecretRef.?name, spec.?auth.?jwt.?secretRef.?name].filter(field, field.hasValue()).map(field,
+        string(field.value())) + spec.?imagePullSecrets.orValue([]).map(secret, secret.?name.orValue('')).filter(name, name != '')
+        + [spec.?backup.?destination, spec.?backup.?second.?destination, spec.?bootstrap.?restore.?source,
+        spec.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
         [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
         store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination,
+        spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
         has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination,
-        variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
-        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -1394,7 +1088,7 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination].filter(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination].filter(store,
         store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
         !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
@@ -1410,7 +1104,7 @@ spec:
         request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
         [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
-        [variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
         !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
@@ -1420,94 +1114,54 @@ spec:
         !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
         has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
-        '')].map(before, ([variables.now.?backup.?destination, variables.now.?backup.?second.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
-        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
-        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '') +
-        [variables.now.?bootstrap.?restore.?source, variables.now.?recovery.?source].filter(store, store.hasValue()).map(store,
-        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
-        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
-        has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
-        [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
-        store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
-        has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
-        '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
-        !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
-        (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + '
+        (allowed: ' + (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: ifBackupExists
       expression: "has(variables.limits.ifBackupExists) ? [variables.limits.ifBackupExists.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))].map(before,
-        ([variables.now.?backup.?ifExists].filter(field, field.hasValue()).map(field, string(field.value()))).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' + (variables.limits.ifBackupExists.size()
-        == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).join(', ')) + ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?backup.?ifExists].filter(field, field.hasValue()).map(field,
+        string(field.value())))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts,
+        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
+        parts[0].size() + parts[1].size())))[0].map(value, 'spec.backup.ifExists ' + value + ' (allowed: ' +
+        (variables.limits.ifBackupExists.size() == 0 ? 'none' : variables.limits.ifBackupExists.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination,
+        spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts,
-        parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >=
-        parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?backup.?destination, variables.was.?backup.?second.?destination,
-        variables.was.?bootstrap.?restore.?source, variables.was.?recovery.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?backup.?destination, spec.?backup.?second.?destination,
+        spec.?bootstrap.?restore.?source, spec.?recovery.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
         (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
-        '').filter(text, text != '')].map(before, ([variables.now.?backup.?destination,
-        variables.now.?backup.?second.?destination, variables.now.?bootstrap.?restore.?source,
-        variables.now.?recovery.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: allowUsers
-      expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers ||
-        [variables.was.?auth.?allowUsers.orValue([])].map(before, (variables.now.?auth.?allowUsers.orValue([])).filter(value,
-        !(value in before)))[0].size() == 0 ? [] : ['spec.auth.allowUsers (allowed: none)']) : []"
+      expression: "has(variables.limits.allowUsers) ? (variables.limits.allowUsers || [[variables.was, variables.now].map(spec,
+        spec.?auth.?allowUsers.orValue([]))].map(both, both[1].filter(value, !(value in both[0])))[0].size() == 0 ? [] :
+        ['spec.auth.allowUsers (allowed: none)']) : []"
     - name: allowPlaintext
-      expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext ||
-        [[variables.was.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)].map(before,
-        ([variables.now.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn)).filter(value, !(value in before)))[0].size() ==
-        0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
+      expression: "has(variables.limits.allowPlaintext) ? (variables.limits.allowPlaintext || [[variables.was, variables.now].map(spec,
+        [spec.?auth.?allowPlaintext.orValue(false)].filter(isOn, isOn))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].size() == 0 ? [] : ['spec.auth.allowPlaintext (allowed: none)']) : []"
     - name: problems
       expression: variables.versions + variables.replicas + variables.storageSize + variables.memory + variables.cpu +
         variables.storageClasses + variables.imageRepositories + variables.imageTagSuffixes + variables.imageDigests +
@@ -1517,11 +1171,12 @@ spec:
         variables.ifBackupExists + variables.storeIdentities + variables.serviceAccounts + variables.allowUsers +
         variables.allowPlaintext
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
@@ -1576,27 +1231,23 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: replicas
       expression: "has(variables.limits.replicas) ? [variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[string(variables.was.?replicas.orValue(0))]].map(before, ([string(variables.now.?replicas.orValue(0))]).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ?
-        'none' : variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [string(spec.?replicas.orValue(0))])].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' +
+        (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: variables.replicas
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
@@ -1651,27 +1302,23 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: replicas
       expression: "has(variables.limits.replicas) ? [variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[string(variables.was.?replicas.orValue(0))]].map(before, ([string(variables.now.?replicas.orValue(0))]).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
-        parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' + (variables.limits.replicas.size() == 0 ?
-        'none' : variables.limits.replicas.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [string(spec.?replicas.orValue(0))])].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'spec.replicas ' + value + ' (allowed: ' +
+        (variables.limits.replicas.size() == 0 ? 'none' : variables.limits.replicas.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: variables.replicas
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
@@ -1727,41 +1374,28 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -1769,11 +1403,12 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
         !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
         [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
@@ -1783,69 +1418,47 @@ spec:
         key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
         request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
         [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
-        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
         !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
         (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: "params.spec.mode == 'Enforce' ? variables.secrets + variables.storeEndpoints + variables.storeLocations +
         variables.storeIdentities + variables.serviceAccounts : variables.serviceAccounts"
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
-        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0 || (!(params.spec.mode == 'Enforce') &&
+        !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
         dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
         !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
@@ -1904,41 +1517,28 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -1946,11 +1546,12 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
         !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
         [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
@@ -1960,69 +1561,47 @@ spec:
         key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
         request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
         [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
-        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
         !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
         (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: "params.spec.mode == 'Enforce' ? variables.secrets + variables.storeEndpoints + variables.storeLocations +
         variables.storeIdentities + variables.serviceAccounts : variables.serviceAccounts"
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
-        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0 || (!(params.spec.mode == 'Enforce') &&
+        !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
         dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
         !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
@@ -2080,41 +1659,28 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -2122,11 +1688,12 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
         !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
         [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
@@ -2136,68 +1703,46 @@ spec:
         key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
         request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
         [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
-        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
         !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
         (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
         variables.serviceAccounts
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
@@ -2254,41 +1799,28 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -2296,11 +1828,12 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
         !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
         [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
@@ -2310,69 +1843,47 @@ spec:
         key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
         request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
         [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
-        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
         !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
         (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: "params.spec.mode == 'Enforce' ? variables.secrets + variables.storeEndpoints + variables.storeLocations +
         variables.storeIdentities + variables.serviceAccounts : variables.serviceAccounts"
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
-        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0 || (!(params.spec.mode == 'Enforce') &&
+        !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
         dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
         !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
@@ -2432,41 +1943,28 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -2474,11 +1972,12 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
         !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
         [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
@@ -2488,69 +1987,47 @@ spec:
         key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
         request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
         [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
-        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
         !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
         (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: "params.spec.mode == 'Enforce' ? variables.secrets + variables.storeEndpoints + variables.storeLocations +
         variables.storeIdentities + variables.serviceAccounts : variables.serviceAccounts"
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
-        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0 || (!(params.spec.mode == 'Enforce') &&
+        !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
         dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
         !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
@@ -2608,41 +2085,28 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -2650,11 +2114,12 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + [[store.s3.?key.orValue('')].map(key,
+        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
+        request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
         !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
         [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
@@ -2664,68 +2129,46 @@ spec:
         key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
         request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
         [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' +
-        [[store.s3.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' +
-        [[store.azure.?key.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : has(store.gcs) ? ((has(store.gcs.endpoint) &&
-        !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + [[store.gcs.?key.orValue('')].map(key,
-        key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] +
-        request.namespace + '/') : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        [[store.pvc.?subPath.orValue('')].map(key, key.startsWith('/') ? key.substring(1) : key)[0]].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != '')).filter(value,
-        !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
+        text.endsWith('/') ? text : text + '/')[0] + request.namespace + '/') : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() &&
         !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + ' (allowed: ' +
         (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?destination].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?destination].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?destination].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
         variables.serviceAccounts
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
@@ -2777,41 +2220,28 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?source].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?source].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        [[variables.was, variables.now].map(spec, [spec.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -2819,72 +2249,56 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
+        [[variables.was, variables.now].map(spec, [spec.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
         has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
         [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
         store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
         !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
         has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
-        '')].map(before, ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
-        has(store.s3) ? ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
-        [store.s3.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/'
-        + store.s3.?key.orValue('')) : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' + store.azure.?key.orValue('')) :
-        has(store.gcs) ? ((has(store.gcs.endpoint) && !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
-        [store.gcs.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket +
-        '/' + store.gcs.?key.orValue('')) : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        store.pvc.?subPath.orValue('')) : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size() && !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value,
-        'store location ' + value + ' (allowed: ' + (variables.limits.storeLocations.size() == 0 ? 'none' :
-        variables.limits.storeLocations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')')
-        : []"
+        ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + '
+        (allowed: ' + (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: "params.spec.mode == 'Enforce' ? variables.secrets + variables.storeEndpoints + variables.storeLocations +
         variables.storeIdentities + variables.serviceAccounts : variables.serviceAccounts"
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0 || (!(params.spec.mode
-        == 'Enforce') && !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0 || (!(params.spec.mode == 'Enforce') &&
+        !(dyn(request).?options.?fieldManager.orValue('').startsWith('apiextensions.crossplane.io/composed') &&
         dyn(object).metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) &&
         !owner.apiVersion.startsWith('etcd-operator.cozystack.io/'))) &&
         authorizer.group('').resource('pods').namespace(request.namespace).check('create').allowed())"
@@ -2942,41 +2356,28 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: secrets
       expression: "has(variables.limits.secrets) ? [variables.limits.secrets.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was.?source].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        [spec.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
+        [store.?s3.?credentialsSecretRef.?name, store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name,
+        store.?azure.?caBundleSecretRef.?name, store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
         store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')].map(before, ([variables.now.?source].filter(store,
-        store.hasValue()).map(store, store.value()).map(store, [store.?s3.?credentialsSecretRef.?name,
-        store.?s3.?caBundleSecretRef.?name, store.?azure.?credentialsSecretRef.?name, store.?azure.?caBundleSecretRef.?name,
-        store.?gcs.?credentialsSecretRef.?name, store.?gcs.?caBundleSecretRef.?name,
-        store.?encryption.?keySecretRef.?name].filter(field, field.hasValue()).map(field, string(field.value()))).map(list,
-        list.join(' ')).join(' ').split(' ').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + ' (allowed: ' +
-        (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
+        list.join(' ')).join(' ').split(' ').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'Secret ' + value + '
+        (allowed: ' + (variables.limits.secrets.size() == 0 ? 'none' : variables.limits.secrets.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeEndpoints
       expression: "has(variables.limits.storeEndpoints) ? [variables.limits.storeEndpoints.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?endpoint.orValue('https://storage.googleapis.com')) : has(store.azure) ?
-        (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
-        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1] == '' ||
-        [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
+        [[variables.was, variables.now].map(spec, [spec.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?endpoint.orValue('https://storage.googleapis.com')) :
+        has(store.azure) ? (store.azure.?endpoint.orValue('https://storage.googleapis.com')) : has(store.gcs) ?
+        (store.gcs.?endpoint.orValue('https://storage.googleapis.com')) : '').filter(text, text != ''))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        == '' || [\":\",\"/\",\"?\",\"#\"].all(mark, value.split(mark).size() == (parts[0] + parts[1] + (parts.exists(part,
         part.contains('://')) ? '' : '://')).split(mark).size())) &&
         !value.matches(r'[\\x00-\\x20\\\\@]|:///|/(\\.|%2[eE]){1,2}([/?#]|$)'))))[0].map(value, 'store endpoint ' + value + '
         (allowed: ' + (variables.limits.storeEndpoints.size() == 0 ? 'none' : variables.limits.storeEndpoints.map(pattern,
@@ -2984,71 +2385,55 @@ spec:
     - name: storeLocations
       expression: "has(variables.limits.storeLocations) ? [variables.limits.storeLocations.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text,
-        text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
+        [[variables.was, variables.now].map(spec, [spec.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? ((has(store.s3.endpoint) &&
+        !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.s3.endpoint].map(text, text == '' ||
+        text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/' + store.s3.?key.orValue('')) :
         has(store.azure) ? ((has(store.azure.endpoint) && !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
         [store.azure.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'az://') +
         store.azure.container + '/' + store.azure.?key.orValue('')) : has(store.gcs) ? ((has(store.gcs.endpoint) &&
         !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.gcs.endpoint].map(text, text == '' ||
         text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket + '/' + store.gcs.?key.orValue('')) :
         has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' + store.pvc.?subPath.orValue('')) : '').filter(text, text !=
-        '')].map(before, ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store,
-        has(store.s3) ? ((has(store.s3.endpoint) && !store.s3.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
-        [store.s3.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 's3://') + store.s3.bucket + '/'
-        + store.s3.?key.orValue('')) : has(store.azure) ? ((has(store.azure.endpoint) &&
-        !store.azure.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ? [store.azure.endpoint].map(text, text == '' ||
-        text.endsWith('/') ? text : text + '/')[0] : 'az://') + store.azure.container + '/' + store.azure.?key.orValue('')) :
-        has(store.gcs) ? ((has(store.gcs.endpoint) && !store.gcs.endpoint.matches(r'^https?://[-\\w.:\\[\\]]+/?$') ?
-        [store.gcs.endpoint].map(text, text == '' || text.endsWith('/') ? text : text + '/')[0] : 'gs://') + store.gcs.bucket +
-        '/' + store.gcs.?key.orValue('')) : has(store.pvc) ? ('pvc://' + store.pvc.claimName + '/' +
-        store.pvc.?subPath.orValue('')) : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size() && !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value,
-        'store location ' + value + ' (allowed: ' + (variables.limits.storeLocations.size() == 0 ? 'none' :
-        variables.limits.storeLocations.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')')
-        : []"
+        ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ?
+        value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() +
+        parts[1].size() && !value.matches(r'[\\x00-\\x1f]|(\\.|%2[eE]){2}'))))[0].map(value, 'store location ' + value + '
+        (allowed: ' + (variables.limits.storeLocations.size() == 0 ? 'none' : variables.limits.storeLocations.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: storeIdentities
       expression: "has(variables.limits.storeIdentities) ? [variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (has(store.s3.credentialsSecretRef) ? 'Secret' : store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : has(store.azure) ? (has(store.azure.credentialsSecretRef) ? 'Secret' :
-        store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.gcs) ?
-        (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
-        'Node') : '').filter(text, text != '')].map(before, ([variables.now.?source].filter(store, store.hasValue()).map(store,
+        [[variables.was, variables.now].map(spec, [spec.?source].filter(store, store.hasValue()).map(store,
         store.value()).map(store, has(store.s3) ? (has(store.s3.credentialsSecretRef) ? 'Secret' :
         store.s3.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' : 'Node') : has(store.azure) ?
         (has(store.azure.credentialsSecretRef) ? 'Secret' : store.azure.?serviceAccountName.orValue('') != '' ? 'ServiceAccount' :
         'Node') : has(store.gcs) ? (has(store.gcs.credentialsSecretRef) ? 'Secret' : store.gcs.?serviceAccountName.orValue('') !=
-        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != '')).filter(value, !(value in before)))[0].filter(value,
-        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
-        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value + ' (allowed: ' +
-        (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
+        '' ? 'ServiceAccount' : 'Node') : '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in
+        both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
+        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store identity ' + value +
+        ' (allowed: ' + (variables.limits.storeIdentities.size() == 0 ? 'none' : variables.limits.storeIdentities.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: serviceAccounts
       expression: "has(variables.limits.serviceAccounts) ? [variables.limits.serviceAccounts.map(pattern,
         string(pattern).replace('{namespace}', request.namespace)).map(pattern, pattern.split('*'))].map(patterns,
-        [[variables.was.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')].map(before,
-        ([variables.now.?source].filter(store, store.hasValue()).map(store, store.value()).map(store, has(store.s3) ?
-        (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ? (store.azure.?serviceAccountName.orValue('')) :
-        has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) : '').filter(text, text != '')).filter(value, !(value in
-        before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) &&
-        value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' +
-        value + ' (allowed: ' + (variables.limits.serviceAccounts.size() == 0 ? 'none' :
-        variables.limits.serviceAccounts.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) +
-        ')') : []"
+        [[variables.was, variables.now].map(spec, [spec.?source].filter(store, store.hasValue()).map(store,
+        store.value()).map(store, has(store.s3) ? (store.s3.?serviceAccountName.orValue('')) : has(store.azure) ?
+        (store.azure.?serviceAccountName.orValue('')) : has(store.gcs) ? (store.gcs.?serviceAccountName.orValue('')) :
+        '').filter(text, text != ''))].map(both, both[1].filter(value, !(value in both[0])))[0].filter(value,
+        !patterns.exists(parts, parts.size() == 1 ? value == parts[0] : value.startsWith(parts[0]) && value.endsWith(parts[1]) &&
+        value.size() >= parts[0].size() + parts[1].size())))[0].map(value, 'store ServiceAccount ' + value + ' (allowed: ' +
+        (variables.limits.serviceAccounts.size() == 0 ? 'none' : variables.limits.serviceAccounts.map(pattern,
+        string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: variables.secrets + variables.storeEndpoints + variables.storeLocations + variables.storeIdentities +
         variables.serviceAccounts
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +
@@ -3102,28 +2487,24 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: metadata
       expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?secret.?labels.orValue({}).map(key,
-        key) + variables.was.?secret.?annotations.orValue({}).map(key, key)].map(before,
-        (variables.now.?secret.?labels.orValue({}).map(key, key) + variables.now.?secret.?annotations.orValue({}).map(key,
-        key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?secret.?labels.orValue({}).map(key, key) + spec.?secret.?annotations.orValue({}).map(key, key))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
         == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
         'spec.secret label or annotation ' + value + ' (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' :
         variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: variables.metadata
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
@@ -3177,28 +2558,24 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: metadata
       expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?secret.?labels.orValue({}).map(key,
-        key) + variables.was.?secret.?annotations.orValue({}).map(key, key)].map(before,
-        (variables.now.?secret.?labels.orValue({}).map(key, key) + variables.now.?secret.?annotations.orValue({}).map(key,
-        key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?secret.?labels.orValue({}).map(key, key) + spec.?secret.?annotations.orValue({}).map(key, key))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
         == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
         'spec.secret label or annotation ' + value + ' (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' :
         variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: variables.metadata
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['EtcdPolicy ' + params.metadata.name + ' does not allow' + (params.spec.mode == 'Enforce' ? '' : ' without
@@ -3253,28 +2630,24 @@ spec:
       expression: "oldObject == null ? {} : dyn(oldObject).?spec.orValue({})"
     - name: limits
       expression: dyn(params).?spec.?limits.orValue({})
-    - name: labels
-      expression: dyn(namespaceObject).?metadata.?labels.orValue({})
-    - name: selector
-      expression: dyn(params).?spec.?match.?namespaces.orValue({})
     - name: metadata
       expression: "has(variables.limits.metadata) ? [variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}',
-        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [variables.was.?secret.?labels.orValue({}).map(key,
-        key) + variables.was.?secret.?annotations.orValue({}).map(key, key)].map(before,
-        (variables.now.?secret.?labels.orValue({}).map(key, key) + variables.now.?secret.?annotations.orValue({}).map(key,
-        key)).filter(value, !(value in before)))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0] :
-        value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
+        request.namespace)).map(pattern, pattern.split('*'))].map(patterns, [[variables.was, variables.now].map(spec,
+        spec.?secret.?labels.orValue({}).map(key, key) + spec.?secret.?annotations.orValue({}).map(key, key))].map(both,
+        both[1].filter(value, !(value in both[0])))[0].filter(value, !patterns.exists(parts, parts.size() == 1 ? value == parts[0]
+        : value.startsWith(parts[0]) && value.endsWith(parts[1]) && value.size() >= parts[0].size() + parts[1].size() && (parts[1]
         == '' || [\"/\"].all(mark, value.split(mark).size() == (parts[0] + parts[1]).split(mark).size())))))[0].map(value,
         'spec.secret label or annotation ' + value + ' (allowed: ' + (variables.limits.metadata.size() == 0 ? 'none' :
         variables.limits.metadata.map(pattern, string(pattern).replace('{namespace}', request.namespace)).join(', ')) + ')') : []"
     - name: problems
       expression: variables.metadata
   validations:
-    - expression: "!(variables.selector.?matchLabels.orValue({}).all(key, key in variables.labels && variables.labels[key] ==
-        variables.selector.matchLabels[key]) && variables.selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
-        rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ?
-        !(rule.key in variables.labels && variables.labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ?
-        rule.key in variables.labels : !(rule.key in variables.labels))) || variables.problems.size() == 0"
+    - expression: "![dyn(namespaceObject).?metadata.?labels.orValue({})].map(labels,
+        [dyn(params).?spec.?match.?namespaces.orValue({})].map(selector, selector.?matchLabels.orValue({}).all(key, key in labels
+        && labels[key] == selector.matchLabels[key]) && selector.?matchExpressions.orValue([]).all(rule, rule.operator == 'In' ?
+        rule.key in labels && labels[rule.key] in rule.?values.orValue([]) : rule.operator == 'NotIn' ? !(rule.key in labels &&
+        labels[rule.key] in rule.?values.orValue([])) : rule.operator == 'Exists' ? rule.key in labels : !(rule.key in
+        labels)))[0])[0] || variables.problems.size() == 0"
       reason: Forbidden
       message: denied by an EtcdPolicy; ask the platform team which limits apply
       messageExpression: "['accepted, but EtcdPolicy ' + params.metadata.name + ' would not allow in mode Enforce: ' +

@@ -8,7 +8,7 @@
  * closed must therefore not match what the operator writes. See docs/design/tenancy.md#api-server-restarts.
  */
 import { GROUP, LABELS, VERSION } from '../../api/names.ts';
-import { LIMITED_KINDS, LIMITS, type LimitedKind, type LimitName, violationsExpression } from './limits.ts';
+import { bind, LIMITED_KINDS, LIMITS, type LimitedKind, type LimitName, violationsExpression } from './limits.ts';
 import { selectorExpression } from './match.ts';
 
 const RESOURCES: { readonly [Kind in LimitedKind]: string } = {
@@ -92,6 +92,12 @@ const POD_LIMITS: readonly LimitName[] = ['imageRepositories', 'serviceAccounts'
 
 const IS_ENFORCED = "params.spec.mode == 'Enforce'";
 
+const IS_SELECTED = bind(
+  'labels',
+  'dyn(namespaceObject).?metadata.?labels.orValue({})',
+  bind('selector', 'dyn(params).?spec.?match.?namespaces.orValue({})', selectorExpression('selector', 'labels')),
+);
+
 const violationsOf = (names: readonly LimitName[]): string => names.map((name) => `variables.${name}`).join(' + ');
 
 /** @param always the limits that count in Audit mode too, if the others do not */
@@ -105,8 +111,6 @@ const variables = (kind: LimitedKind, always: readonly LimitName[]): object[] =>
     { name: 'now', expression: 'dyn(object).?spec.orValue({})' },
     { name: 'was', expression: 'oldObject == null ? {} : dyn(oldObject).?spec.orValue({})' },
     { name: 'limits', expression: 'dyn(params).?spec.?limits.orValue({})' },
-    { name: 'labels', expression: 'dyn(namespaceObject).?metadata.?labels.orValue({})' },
-    { name: 'selector', expression: 'dyn(params).?spec.?match.?namespaces.orValue({})' },
     ...limited,
     { name: 'problems', expression: always.length === 0 ? all : `${IS_ENFORCED} ? ${all} : ${violationsOf(always)}` },
   ];
@@ -160,7 +164,7 @@ const limitPolicy = (kind: LimitedKind, variant: keyof typeof VARIANTS, requests
     variables: variables(kind, always),
     validations: [
       {
-        expression: `!(${selectorExpression('variables.selector', 'variables.labels')}) || variables.problems.size() == 0${isExempt}`,
+        expression: `!${IS_SELECTED} || variables.problems.size() == 0${isExempt}`,
         reason: 'Forbidden',
         message: 'denied by an EtcdPolicy; ask the platform team which limits apply',
         messageExpression: `[${message(mode)}].map(text, text.size() > ${MAX_MESSAGE_LENGTH} ? text.substring(0, ${MAX_MESSAGE_LENGTH}) + '…' : text)[0]`,

@@ -54,7 +54,7 @@ type Limit = {
 };
 
 /** Evaluates `value` once, however often `body` uses it, which saves cost. Kubernetes has no `cel.bind`. */
-const bind = (name: string, value: string, body: string): string => `[${value}].map(${name}, ${body})[0]`;
+export const bind = (name: string, value: string, body: string): string => `[${value}].map(${name}, ${body})[0]`;
 
 /** The values of the optional fields that are set. */
 const presentValues = (...fields: readonly string[]): string =>
@@ -425,8 +425,9 @@ export const violationsExpression = (name: LimitName, kind: LimitedKind, names: 
   const values = byKind[kind];
   if (values === undefined) return undefined;
   const limit = `${names.limits}.${name}`;
-  const [now, was] = [values(names.now, names.namespace), values(names.was, names.namespace)];
-  const changed = bind('before', was, `(${now}).filter(value, !(value in before))`);
+  // The API server's memory grows with the length of an expression, and its time to compile one even faster.
+  const both = `[${names.was}, ${names.now}].map(spec, ${values('spec', names.namespace)})`;
+  const changed = bind('both', both, 'both[1].filter(value, !(value in both[0]))');
   if (allows === 'switch') return `(${limit} || ${changed}.size() == 0 ? [] : ['${field} (allowed: none)'])`;
   const { refused, allowed } = RULES[allows](changed, limit, names.namespace, structure);
   return `${refused}.map(value, '${field} ' + value + ' (allowed: ' + (${allowed}) + ')')`;

@@ -84,12 +84,9 @@ spec:
                           description: An S3-compatible bucket.
                           required: [endpoint, bucket, key]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@]*$')"
                               fieldPath: .endpoint
-                              message: spec.restore.source.s3.endpoint must be a URL; use the form https://s3.example.org
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.restore.source.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                              message: spec.restore.source.s3.endpoint must be a URL such as https://s3.example.org, without a username or password; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
                             bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
@@ -115,15 +112,9 @@ spec:
                           description: A container of Azure Blob Storage.
                           required: [endpoint, container, key]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.restore.source.azure.endpoint must be a URL; use the form https://ACCOUNT.blob.core.windows.net
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.restore.source.azure.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.restore.source.azure.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.restore.source.azure.endpoint must be a URL such as https://ACCOUNT.blob.core.windows.net, without a username, password or query; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.'}
                             container: {type: string, minLength: 3, maxLength: 63, description: Name of an existing container.}
@@ -146,15 +137,9 @@ spec:
                           description: A bucket of Google Cloud Storage.
                           required: [bucket, key]
                           x-kubernetes-validations:
-                            - rule: "!has(self.endpoint) || self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')"
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.restore.source.gcs.endpoint must be a URL; use the form https://storage.googleapis.com
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.restore.source.gcs.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.restore.source.gcs.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.restore.source.gcs.endpoint must be a URL such as https://storage.googleapis.com, without a username, password or query; use credentialsSecretRef for credentials
                             - rule: "!has(self.workloadIdentityProvider) || has(self.serviceAccountName) && self.serviceAccountName != '' && !has(self.credentialsSecretRef)"
                               fieldPath: .workloadIdentityProvider
                               message: spec.restore.source.gcs.workloadIdentityProvider uses a ServiceAccount's token; set serviceAccountName and remove credentialsSecretRef
@@ -226,12 +211,9 @@ spec:
                           description: An S3-compatible bucket.
                           required: [endpoint, bucket]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@]*$')"
                               fieldPath: .endpoint
-                              message: spec.backup.second.s3.endpoint must be a URL; use the form https://s3.example.org
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.backup.second.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                              message: spec.backup.second.s3.endpoint must be a URL such as https://s3.example.org, without a username or password; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
                             bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
@@ -268,15 +250,9 @@ spec:
                           description: A container of Azure Blob Storage.
                           required: [endpoint, container]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.backup.second.azure.endpoint must be a URL; use the form https://ACCOUNT.blob.core.windows.net
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.backup.second.azure.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.backup.second.azure.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.backup.second.azure.endpoint must be a URL such as https://ACCOUNT.blob.core.windows.net, without a username, password or query; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.'}
                             container: {type: string, minLength: 3, maxLength: 63, description: Name of an existing container.}
@@ -299,15 +275,9 @@ spec:
                           description: A bucket of Google Cloud Storage.
                           required: [bucket]
                           x-kubernetes-validations:
-                            - rule: "!has(self.endpoint) || self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')"
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.backup.second.gcs.endpoint must be a URL; use the form https://storage.googleapis.com
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.backup.second.gcs.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.backup.second.gcs.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.backup.second.gcs.endpoint must be a URL such as https://storage.googleapis.com, without a username, password or query; use credentialsSecretRef for credentials
                             - rule: "!has(self.workloadIdentityProvider) || has(self.serviceAccountName) && self.serviceAccountName != '' && !has(self.credentialsSecretRef)"
                               fieldPath: .workloadIdentityProvider
                               message: spec.backup.second.gcs.workloadIdentityProvider uses a ServiceAccount's token; set serviceAccountName and remove credentialsSecretRef
@@ -360,12 +330,9 @@ spec:
                           description: An S3-compatible bucket.
                           required: [endpoint, bucket]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@]*$')"
                               fieldPath: .endpoint
-                              message: spec.backup.destination.s3.endpoint must be a URL; use the form https://s3.example.org
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.backup.destination.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                              message: spec.backup.destination.s3.endpoint must be a URL such as https://s3.example.org, without a username or password; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
                             bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
@@ -402,15 +369,9 @@ spec:
                           description: A container of Azure Blob Storage.
                           required: [endpoint, container]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.backup.destination.azure.endpoint must be a URL; use the form https://ACCOUNT.blob.core.windows.net
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.backup.destination.azure.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.backup.destination.azure.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.backup.destination.azure.endpoint must be a URL such as https://ACCOUNT.blob.core.windows.net, without a username, password or query; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.'}
                             container: {type: string, minLength: 3, maxLength: 63, description: Name of an existing container.}
@@ -433,15 +394,9 @@ spec:
                           description: A bucket of Google Cloud Storage.
                           required: [bucket]
                           x-kubernetes-validations:
-                            - rule: "!has(self.endpoint) || self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')"
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.backup.destination.gcs.endpoint must be a URL; use the form https://storage.googleapis.com
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.backup.destination.gcs.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.backup.destination.gcs.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.backup.destination.gcs.endpoint must be a URL such as https://storage.googleapis.com, without a username, password or query; use credentialsSecretRef for credentials
                             - rule: "!has(self.workloadIdentityProvider) || has(self.serviceAccountName) && self.serviceAccountName != '' && !has(self.credentialsSecretRef)"
                               fieldPath: .workloadIdentityProvider
                               message: spec.backup.destination.gcs.workloadIdentityProvider uses a ServiceAccount's token; set serviceAccountName and remove credentialsSecretRef
@@ -515,12 +470,9 @@ spec:
                           description: An S3-compatible bucket.
                           required: [endpoint, bucket, key]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@]*$')"
                               fieldPath: .endpoint
-                              message: spec.recovery.source.s3.endpoint must be a URL; use the form https://s3.example.org
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.recovery.source.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                              message: spec.recovery.source.s3.endpoint must be a URL such as https://s3.example.org, without a username or password; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
                             bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
@@ -546,15 +498,9 @@ spec:
                           description: A container of Azure Blob Storage.
                           required: [endpoint, container, key]
                           x-kubernetes-validations:
-                            - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.recovery.source.azure.endpoint must be a URL; use the form https://ACCOUNT.blob.core.windows.net
-                            - rule: '!self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.recovery.source.azure.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.recovery.source.azure.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.recovery.source.azure.endpoint must be a URL such as https://ACCOUNT.blob.core.windows.net, without a username, password or query; use credentialsSecretRef for credentials
                           properties:
                             endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.'}
                             container: {type: string, minLength: 3, maxLength: 63, description: Name of an existing container.}
@@ -577,15 +523,9 @@ spec:
                           description: A bucket of Google Cloud Storage.
                           required: [bucket, key]
                           x-kubernetes-validations:
-                            - rule: "!has(self.endpoint) || self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')"
+                            - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                               fieldPath: .endpoint
-                              message: spec.recovery.source.gcs.endpoint must be a URL; use the form https://storage.googleapis.com
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("@")'
-                              fieldPath: .endpoint
-                              message: spec.recovery.source.gcs.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                            - rule: '!has(self.endpoint) || !self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                              fieldPath: .endpoint
-                              message: spec.recovery.source.gcs.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                              message: spec.recovery.source.gcs.endpoint must be a URL such as https://storage.googleapis.com, without a username, password or query; use credentialsSecretRef for credentials
                             - rule: "!has(self.workloadIdentityProvider) || has(self.serviceAccountName) && self.serviceAccountName != '' && !has(self.credentialsSecretRef)"
                               fieldPath: .workloadIdentityProvider
                               message: spec.recovery.source.gcs.workloadIdentityProvider uses a ServiceAccount's token; set serviceAccountName and remove credentialsSecretRef

@@ -71,12 +71,9 @@ spec:
                       description: An S3-compatible bucket.
                       required: [endpoint, bucket]
                       x-kubernetes-validations:
-                        - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                        - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@]*$')"
                           fieldPath: .endpoint
-                          message: spec.destination.s3.endpoint must be a URL; use the form https://s3.example.org
-                        - rule: '!self.endpoint.contains("@")'
-                          fieldPath: .endpoint
-                          message: spec.destination.s3.endpoint must not contain a username or password; use credentialsSecretRef for credentials
+                          message: spec.destination.s3.endpoint must be a URL such as https://s3.example.org, without a username or password; use credentialsSecretRef for credentials
                       properties:
                         endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the server, such as https://s3.example.org.'}
                         bucket: {type: string, minLength: 1, maxLength: 255, description: Name of an existing bucket.}
@@ -113,15 +110,9 @@ spec:
                       description: A container of Azure Blob Storage.
                       required: [endpoint, container]
                       x-kubernetes-validations:
-                        - rule: self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')
+                        - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                           fieldPath: .endpoint
-                          message: spec.destination.azure.endpoint must be a URL; use the form https://ACCOUNT.blob.core.windows.net
-                        - rule: '!self.endpoint.contains("@")'
-                          fieldPath: .endpoint
-                          message: spec.destination.azure.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                        - rule: '!self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                          fieldPath: .endpoint
-                          message: spec.destination.azure.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                          message: spec.destination.azure.endpoint must be a URL such as https://ACCOUNT.blob.core.windows.net, without a username, password or query; use credentialsSecretRef for credentials
                       properties:
                         endpoint: {type: string, minLength: 1, maxLength: 512, description: 'URL of the storage account, without the container, such as https://ACCOUNT.blob.core.windows.net.'}
                         container: {type: string, minLength: 3, maxLength: 63, description: Name of an existing container.}
@@ -144,15 +135,9 @@ spec:
                       description: A bucket of Google Cloud Storage.
                       required: [bucket]
                       x-kubernetes-validations:
-                        - rule: "!has(self.endpoint) || self.endpoint.startsWith('https://') || self.endpoint.startsWith('http://')"
+                        - rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[^@?#]*$')"
                           fieldPath: .endpoint
-                          message: spec.destination.gcs.endpoint must be a URL; use the form https://storage.googleapis.com
-                        - rule: '!has(self.endpoint) || !self.endpoint.contains("@")'
-                          fieldPath: .endpoint
-                          message: spec.destination.gcs.endpoint must not contain a username or password; use credentialsSecretRef for credentials
-                        - rule: '!has(self.endpoint) || !self.endpoint.contains("?") && !self.endpoint.contains("#")'
-                          fieldPath: .endpoint
-                          message: spec.destination.gcs.endpoint must not have a query, such as a shared access signature; use credentialsSecretRef for credentials
+                          message: spec.destination.gcs.endpoint must be a URL such as https://storage.googleapis.com, without a username, password or query; use credentialsSecretRef for credentials
                         - rule: "!has(self.workloadIdentityProvider) || has(self.serviceAccountName) && self.serviceAccountName != '' && !has(self.credentialsSecretRef)"
                           fieldPath: .workloadIdentityProvider
                           message: spec.destination.gcs.workloadIdentityProvider uses a ServiceAccount's token; set serviceAccountName and remove credentialsSecretRef

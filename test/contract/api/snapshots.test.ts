@@ -88,13 +88,16 @@ describe('EtcdSnapshot', () => {
         ...spec,
         destination: { s3: { ...s3, endpoint: 'https://me:word@s3.example.org' } },
       }),
-      /endpoint must not contain a username or password; .* credentialsSecretRef/,
+      /endpoint must be a URL .*, without a username or password; .* credentialsSecretRef/,
     );
     const to = (destination: object) => create('EtcdSnapshot', { ...spec, destination });
     assertAccepted(await to({ gcs: { bucket: 'etcd' } }));
     assertRejected(await to({ gcs: { bucket: 'etcd', endpoint: 'storage.googleapis.com' } }), /must be a URL/);
     assertAccepted(await to({ azure: { container: 'etcd', endpoint: 'https://a.example' } }));
-    assertRejected(await to({ azure: { container: 'etcd', endpoint: 'https://a.example?sig=x' } }), /access signature/);
+    assertRejected(
+      await to({ azure: { container: 'etcd', endpoint: 'https://a.example?sig=x' } }),
+      /password or query/,
+    );
     assertRejected(await create('EtcdSnapshot', spec, 'x'.repeat(59)), /at most 58 characters/);
   });
 
