@@ -89,12 +89,15 @@ type Scope = {
   readonly memory: ArchiveMemory;
   readonly pods: readonly Stored<Pod>[];
   readonly serving: boolean;
+  readonly pollMs: number;
   readonly now: Instant;
   readonly signal: AbortSignal;
 };
 
 /** It also bounds the rate of status writes, each of which triggers another reconcile. */
 const POLL_MS = 5_000;
+/** A cluster that is pausing or resuming rejects writes until its archiver has reported. */
+const BLOCKED_POLL_MS = 500;
 /** No watch event announces that another schedule has given up the archive. */
 const IDLE_RECHECK_MS = 10_000;
 
@@ -102,13 +105,13 @@ const isWithin = (now: Instant, at: Instant | undefined, ms: number): boolean =>
   at !== undefined && now >= at && now - at < ms;
 
 const pollArchivers = async (scope: Scope, archive: ArchiveStatus): Promise<readonly ObservedArchiver[]> => {
-  const { ctx, memory, pods, now, signal } = scope;
+  const { ctx, memory, pods, pollMs, now, signal } = scope;
   const ask = async (pod: Stored<Pod>): Promise<[string, ArchiverReport | undefined]> => {
     const ip = isRunning(pod) ? pod.status?.podIP : undefined;
     const url = ip && `${addressURL('http', ip, AGENT_PORT)}${ARCHIVER_STATUS_PATH}`;
     return [pod.metadata.uid, url ? await ctx.askArchiver(url, signal) : undefined];
   };
-  if (memory.poll === undefined || !isWithin(now, memory.poll.at, POLL_MS)) {
+  if (memory.poll === undefined || !isWithin(now, memory.poll.at, pollMs)) {
     memory.poll = { at: now, reports: new Map(await Promise.all(pods.map(ask))) };
   }
   const { at, reports } = memory.poll;
@@ -272,7 +275,7 @@ export type ReconciledArchive = ObservedArchive & {
 };
 
 const reconcileEnabled = async (scope: Scope, before: ArchiveStatus): Promise<ReconciledArchive> => {
-  const { ctx, schedule, cluster, memory, pods, serving, now } = scope;
+  const { ctx, schedule, cluster, memory, pods, serving, pollMs, now } = scope;
   const archivers = await pollArchivers(scope, before);
   const snapshots = ctx.caches.snapshots
     .byIndex(clusterKey(cluster))
@@ -298,7 +301,7 @@ const reconcileEnabled = async (scope: Scope, before: ArchiveStatus): Promise<Re
     status: isDue ? status : before,
     conditions: [condition, failureCondition(status)].filter((entry) => entry !== undefined),
     requeueAfterMs:
-      isExpected || pods.length > 0 ? (memory.poll?.at ?? now) + POLL_MS - now : (desired.recheckMs ?? IDLE_RECHECK_MS),
+      isExpected || pods.length > 0 ? (memory.poll?.at ?? now) + pollMs - now : (desired.recheckMs ?? IDLE_RECHECK_MS),
     onRecorded: () => {
       if (isDue) memory.written = { at: now, state };
     },
@@ -318,7 +321,8 @@ export const reconcileArchive = async (
   const pods = listArchivers(ctx, schedule);
   const settings = archiveSettings(schedule, caches.schedules.byIndex(clusterKey(cluster)));
   const recorded = schedule.status?.archive;
-  const { clusterID = recorded?.clusterID, phase } = caches.quorums.get(namespace, cluster.name)?.status ?? {};
+  const { status } = caches.quorums.get(namespace, cluster.name) ?? {};
+  const { clusterID = recorded?.clusterID, phase, writesBlockedAt } = status ?? {};
   if (settings === undefined || clusterID === undefined || deletionTimestamp !== undefined) {
     archives.delete(key);
     const remove = pods
@@ -337,8 +341,9 @@ export const reconcileArchive = async (
   const memory = remembered?.identity === identity ? remembered : { identity };
   archives.set(key, memory);
   const serving = phase !== 'QuorumLost' && (observedCluster(ctx, namespace, cluster.name)?.sources ?? []).length > 0;
+  const pollMs = writesBlockedAt === undefined ? POLL_MS : BLOCKED_POLL_MS;
   return reconcileEnabled(
-    { ctx, schedule, cluster, settings, keySecret, memory, pods, serving, now: ctx.clock.now(), signal },
+    { ctx, schedule, cluster, settings, keySecret, memory, pods, serving, pollMs, now: ctx.clock.now(), signal },
     recorded?.uri === uri && recorded.clusterID === clusterID ? recorded : { uri, clusterID },
   );
 };
