@@ -51,8 +51,8 @@ const serverSideEncryption = (path: string): Schema => ({
 });
 
 /**
- * A pattern would repeat a rejected password in its message. `forbidden` are the characters that introduce credentials:
- * `@` ends a username and password, and a query can be a shared access signature.
+ * This is a rule rather than the field's `pattern`, whose error would quote a rejected password. `forbidden` are the
+ * characters that mark credentials: `@` ends a username and password, and a query can be a shared access signature.
  */
 const endpointRule = (path: string, example: string, forbidden: '@' | '@?#'): Validation => ({
   rule: `!has(self.endpoint) || self.endpoint.matches('^https?://[^${forbidden}]*$')`,

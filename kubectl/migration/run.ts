@@ -27,8 +27,8 @@ type Run = {
   progress(text: string): void;
 };
 
-const FAST_POLL_MS = 200;
-const SLOW_POLL_MS = 2_000;
+const FAST_RETRY_MS = 200;
+const SLOW_RETRY_MS = 2_000;
 /** How often one write is sent before concluding that something else keeps reverting it. */
 const MAX_REPEATS = 10;
 
@@ -191,7 +191,7 @@ const handleFailure = async ({ ctx, progress }: Run, state: RunState, error: unk
     return undefined;
   }
   if (retry !== 'soon') progress(`${message}; trying again`);
-  await ctx.pause(retry === 'soon' ? FAST_POLL_MS : SLOW_POLL_MS);
+  await ctx.pause(retry === 'soon' ? FAST_RETRY_MS : SLOW_RETRY_MS);
   return undefined;
 };
 
