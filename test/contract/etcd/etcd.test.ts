@@ -42,6 +42,12 @@ const assertFailsWith = async (call: Promise<unknown>, ...reasons: EtcdErrorReas
   return fault;
 };
 
+/**
+ * etcd 3.5 acknowledges a membership change before Raft knows that it was applied, and drops without a response any
+ * other change that arrives in between. A linearizable read returns only after that, and the controller makes one too.
+ */
+const waitForLastChange = (client: EtcdMemberClient) => eventually(() => client.memberList({ linearizable: true }));
+
 const collect = async (client: EtcdMemberClient) => {
   const pieces: Uint8Array[] = [];
   const remaining: bigint[] = [];
@@ -464,6 +470,7 @@ for (const implementation of implementations) {
         'MemberExists',
         'PeerURLExists',
       );
+      await waitForLastChange(cluster.client(cluster.at(0)));
       await assertFailsWith(cluster.client(cluster.at(0)).memberAddLearner(['http://127.0.0.1:9']), 'TooManyLearners');
 
       await lab.run(newcomer, cluster.start('existing', [...cluster.addresses, newcomer]));
@@ -502,6 +509,7 @@ for (const implementation of implementations) {
         after.members.some((member) => member.id === id),
         false,
       );
+      await waitForLastChange(cluster.client(witness));
       await assertFailsWith(cluster.client(witness).memberRemove(id), 'MemberNotFound');
       await assertFailsWith(cluster.client(witness).memberPromote(id), 'MemberNotFound');
       await lab.exited(leaving);
@@ -551,6 +559,7 @@ for (const implementation of implementations) {
       const client = cluster.client(living[0] ?? assert.fail('no running member'));
       await assertFailsWith(client.memberAddLearner(['http://127.0.0.1:9']), 'UnhealthyCluster');
       assert.equal((await client.memberRemove(id)).members.length, 2);
+      await waitForLastChange(client);
       await eventually(() => client.memberAddLearner(['http://127.0.0.1:9']));
     });
 
@@ -789,6 +798,7 @@ for (const implementation of implementations) {
       const url = (member.peerURLs[0] ?? '').replace('http:', 'https:');
       const { members } = await client.memberUpdate(member.id, [url]);
       assert.deepEqual(members, [{ ...member, peerURLs: [url] }]);
+      await waitForLastChange(client);
       await assertFailsWith(client.memberUpdate('abc', [url]), 'MemberNotFound');
     });
   });
