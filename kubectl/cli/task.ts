@@ -93,7 +93,7 @@ export const submitRequest = async (begin: () => Promise<unknown>): Promise<void
 };
 
 /** Polls until the operation ends, the user interrupts, or the timeout has passed. Returns the last report. */
-const follow = async <R extends TaskProgress>(
+export const follow = async <R extends TaskProgress>(
   ctx: CommandContext,
   first: R,
   poll: () => Promise<R>,
@@ -104,11 +104,7 @@ const follow = async <R extends TaskProgress>(
   const waitedMs = (): number => ctx.now() - began;
   for (let found = first; ; found = await pollAgain(ctx, poll, found, pollIntervalMs(waitedMs()))) {
     show(found);
-    if (found.stage !== 'Running' || ctx.signal.aborted) return found;
-    if (waitedMs() >= timeoutMs) {
-      ctx.printError(TIMED_OUT);
-      return found;
-    }
+    if (found.stage !== 'Running' || ctx.signal.aborted || waitedMs() >= timeoutMs) return found;
   }
 };
 
@@ -156,5 +152,7 @@ export const task =
       if (sentence(report) !== lastPrinted) printText(sentence(report));
       lastPrinted = sentence(report);
     };
-    return await finish(await follow(ctx, found, () => prepared.poll(), show, timeoutMs));
+    const last = await follow(ctx, found, () => prepared.poll(), show, timeoutMs);
+    if (last.stage === 'Running' && !ctx.signal.aborted) ctx.printError(TIMED_OUT);
+    return await finish(last);
   };

@@ -4,10 +4,10 @@ import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { API_VERSION } from '../../../api/names.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import type { TaskProgress } from '../../advice/progress.ts';
-import { type CommandArgs, type CommandContext, pollAgain, pollIntervalMs } from '../../cli/command.ts';
+import type { CommandArgs, CommandContext } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readAll, readCluster } from '../../cli/read.ts';
-import { type Prepared, readTimeout, submitRequest, task } from '../../cli/task.ts';
+import { follow, type Prepared, readTimeout, submitRequest, task } from '../../cli/task.ts';
 import { isRevision, observedArchive } from '../../cluster/archive.ts';
 import { ifKnown } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
@@ -36,19 +36,17 @@ const preview = async (
   const { kube, namespace, kubectl, deadlineMs } = connection;
   await submitRequest(() => kube.create(kind, request, createReader(connection, ctx)));
   try {
-    let found = request;
-    const began = ctx.now();
-    const waitedMs = (): number => ctx.now() - began;
-    const poll = () => readRestore(ctx, request);
-    for (let last = ''; ; found = await pollAgain(ctx, poll, found, pollIntervalMs(waitedMs()))) {
-      if (ctx.signal.aborted) throw new CommandError('Interrupted. Nothing was changed.');
-      const progress = describeProgress(found, false, kubectl);
-      if (progress.stage !== 'Running') return progress;
-      if (progress.says !== last) ctx.printError(sanitize(progress.says));
-      last = progress.says;
-      if (waitedMs() >= timeoutMs)
-        throw new CommandError('The preview did not finish within the --timeout. Nothing was changed.');
-    }
+    let printed = '';
+    const show = ({ stage, says }: TaskProgress): void => {
+      if (stage === 'Running' && says !== printed) ctx.printError(sanitize(says));
+      printed = says;
+    };
+    const poll = async () => describeProgress(await readRestore(ctx, request), false, kubectl);
+    const progress = await follow(ctx, describeProgress(request, false, kubectl), poll, show, timeoutMs);
+    if (ctx.signal.aborted) throw new CommandError('Interrupted. Nothing was changed.');
+    if (progress.stage === 'Running')
+      throw new CommandError('The preview did not finish within the --timeout. Nothing was changed.');
+    return progress;
   } finally {
     const name = request.metadata.name ?? '';
     await kube
