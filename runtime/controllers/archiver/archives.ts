@@ -32,6 +32,7 @@ import {
 } from '../../core/archiver/status.ts';
 import type { ConditionValue } from '../../core/cluster/conditions.ts';
 import type { Instant } from '../../core/cluster/fact.ts';
+import { CLOSE_TIMEOUT_MS } from '../../core/lineage/closing.ts';
 import type { KeySecret } from '../../core/snapshots/missing-keys.ts';
 import type { ObservedArchive } from '../../core/snapshots/schedule-plan.ts';
 import { AGENT_PORT } from '../../core/snapshots/snapshot-job.ts';
@@ -96,13 +97,22 @@ type Scope = {
 
 /** It also bounds the rate of status writes, each of which triggers another reconcile. */
 const POLL_MS = 5_000;
-/** A cluster that is pausing or resuming rejects writes until its archiver has reported. */
 const BLOCKED_POLL_MS = 500;
 /** No watch event announces that another schedule has given up the archive. */
 const IDLE_RECHECK_MS = 10_000;
 
 const isWithin = (now: Instant, at: Instant | undefined, ms: number): boolean =>
   at !== undefined && now >= at && now - at < ms;
+
+/**
+ * A cluster that is pausing or resuming rejects writes until its archiver has reported. That wait begins with the block
+ * or with the resumed cluster's archiver, and is limited even if the block stays.
+ */
+const pollIntervalMs = (writesBlockedAt: string | undefined, pods: readonly Stored<Pod>[], now: Instant): number => {
+  if (writesBlockedAt === undefined) return POLL_MS;
+  const starts = [writesBlockedAt, ...pods.map(({ metadata }) => metadata.creationTimestamp ?? '')];
+  return starts.some((at) => isWithin(now, Date.parse(at), CLOSE_TIMEOUT_MS)) ? BLOCKED_POLL_MS : POLL_MS;
+};
 
 const pollArchivers = async (scope: Scope, archive: ArchiveStatus): Promise<readonly ObservedArchiver[]> => {
   const { ctx, memory, pods, pollMs, now, signal } = scope;
@@ -341,9 +351,10 @@ export const reconcileArchive = async (
   const memory = remembered?.identity === identity ? remembered : { identity };
   archives.set(key, memory);
   const serving = phase !== 'QuorumLost' && (observedCluster(ctx, namespace, cluster.name)?.sources ?? []).length > 0;
-  const pollMs = writesBlockedAt === undefined ? POLL_MS : BLOCKED_POLL_MS;
+  const now = ctx.clock.now();
+  const pollMs = pollIntervalMs(writesBlockedAt, pods, now);
   return reconcileEnabled(
-    { ctx, schedule, cluster, settings, keySecret, memory, pods, serving, pollMs, now: ctx.clock.now(), signal },
+    { ctx, schedule, cluster, settings, keySecret, memory, pods, serving, pollMs, now, signal },
     recorded?.uri === uri && recorded.clusterID === clusterID ? recorded : { uri, clusterID },
   );
 };

@@ -1,9 +1,8 @@
 /** When archiver Pods are created, replaced and deleted, and where they run. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { LABELS, memberSelector, snapshotSelector } from '../../../api/names.ts';
 import { matchesSelector } from '../../../api/selectors.ts';
-import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { StatusError } from '../../tools/fakes/fake-kube-store.ts';
 import { type ArchiverHarness, createArchiverHarness, requestOf, startArchiving } from '../support/archiver-harness.ts';
@@ -214,17 +213,25 @@ test('the archiver of a paused cluster stops after the members', async () => {
   assert.match(h.health(), /^True/);
 });
 
-test('a report is recorded within a second while clients wait for it, because writes are blocked', async () => {
+test('the archiver is polled twice a second, but only for the first minute of a pause and of a resume', async () => {
   const h = await startArchiving();
-  h.update(resources.etcdquorums, 'demo', {
-    spec: { replicas: 0 },
-    status: { clusterID: 'cdf8', writesBlockedAt: '2026-01-01T00:00:00Z' },
-  });
-  await h.run(5);
-  for (const finalRevision of ['9', undefined, '10', undefined]) {
-    h.agent.archive = omitUndefined({ finalRevision });
-    await h.base.advance(1_000);
-    assert.equal(h.archive()?.finalRevision, finalRevision);
+  const { ctx } = h.base;
+  const asked = mock.method(ctx, 'askArchiver');
+  const countPollsInFiveSeconds = async (): Promise<number> => {
+    asked.mock.resetCalls();
+    await h.run(5);
+    return asked.mock.callCount();
+  };
+  await h.run(120);
+  const status = { clusterID: 'cdf8', writesBlockedAt: new Date(ctx.clock.now()).toISOString() };
+  for (const replicas of [0, 3]) {
+    h.update(resources.etcdquorums, 'demo', { spec: { replicas }, status });
+    await h.run(20);
+    assert.equal(await countPollsInFiveSeconds(), 10);
+    await h.run(60);
+    assert.equal(await countPollsInFiveSeconds(), 1);
+    // A paused cluster has no archiver.
+    h.base.store.delete(podRef(h.pod().metadata.name), { gracePeriodSeconds: 0 });
   }
 });
 
