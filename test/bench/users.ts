@@ -71,7 +71,10 @@ const putWithSecret = async (secret: Secret, login: EtcdUserLogin, ip: string, k
   }
 };
 
-/** Seconds from the create request until a write with the user's Secret succeeds. The user is deleted afterwards. */
+/**
+ * Seconds from the create request until a write with the user's Secret succeeds. The user stays, because deleting it
+ * would restart the members.
+ */
 const timeLogin = async (ns: TestNamespace, ip: string, login: EtcdUserLogin): Promise<number> => {
   const name = `timed-${randomBytes(3).toString('hex')}`;
   const began = performance.now();
@@ -83,7 +86,6 @@ const timeLogin = async (ns: TestNamespace, ip: string, login: EtcdUserLogin): P
     { everyMs: 50 },
   );
   const seconds = (performance.now() - began) / 1_000;
-  await ns.kube.delete({ resource: allKinds.etcdusers, namespace: ns.namespace, name });
   await pause(CALM_MS);
   return seconds;
 };
