@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { LABELS, memberSelector, snapshotSelector } from '../../../api/names.ts';
 import { matchesSelector } from '../../../api/selectors.ts';
+import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { resources } from '../../../runtime/ports/kube.ts';
 import { StatusError } from '../../tools/fakes/fake-kube-store.ts';
 import { type ArchiverHarness, createArchiverHarness, requestOf, startArchiving } from '../support/archiver-harness.ts';
@@ -211,6 +212,20 @@ test('the archiver of a paused cluster stops after the members', async () => {
   await h.run(60);
   assert.deepEqual([h.pods(), h.archive()?.archivedRevision], [[], '9']);
   assert.match(h.health(), /^True/);
+});
+
+test('a report is recorded within a second while clients wait for it, because writes are blocked', async () => {
+  const h = await startArchiving();
+  h.update(resources.etcdquorums, 'demo', {
+    spec: { replicas: 0 },
+    status: { clusterID: 'cdf8', writesBlockedAt: new Date(h.base.ctx.clock.now()).toISOString() },
+  });
+  await h.run(5);
+  for (const finalRevision of ['9', undefined, '10', undefined]) {
+    h.agent.archive = omitUndefined({ finalRevision });
+    await h.base.advance(1_000);
+    assert.equal(h.archive()?.finalRevision, finalRevision);
+  }
 });
 
 test('the archiver is polled twice a second, but only for the first minute of a pause and of a resume', async () => {
