@@ -302,6 +302,7 @@ export const evaluateProgress = (input: StatusInput): Progress => {
     serving === replicas &&
     s.quorum?.status.operation === undefined &&
     countOutdated(s) === 0 &&
+    !s.occupied.some((slot) => hasOutdatedAccess(s, slot)) &&
     haveSpecMetadata(s) &&
     !isHalted(s.rollout) &&
     soaksUntil(s.rollout) === undefined &&

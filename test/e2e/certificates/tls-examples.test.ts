@@ -10,7 +10,16 @@ import { binaryPath, builds, ensureEtcd } from '../../../scripts/lib/builds.ts';
 import { run } from '../../../scripts/lib/command.ts';
 import { variant } from '../../tools/variants.ts';
 import { readExample } from '../support/bucket.ts';
-import { condition, conditionOf, getCluster, podsOf, ready, VERSION, waitForCleanup } from '../support/etcd-cluster.ts';
+import {
+  condition,
+  conditionOf,
+  getCluster,
+  podsOf,
+  ready,
+  restarted,
+  VERSION,
+  waitForCleanup,
+} from '../support/etcd-cluster.ts';
 import { eventually, notYet } from '../support/eventually.ts';
 import { allKinds, inNamespace, type TestNamespace } from '../support/namespace.ts';
 import { secureEtcdctl } from '../support/secure-client.ts';
@@ -111,6 +120,7 @@ describe('examples/ with TLS', () => {
 
       // With authentication enabled, the same Pod is denied until its user is added as described in
       // docs/guides/clients.md.
+      const withoutAuth = await podsOf(ns, 'secured');
       await ns.apply(rootSecret('demo-root', 'sesame'));
       const auth = { enabled: true, rootCredentialsSecretRef: { name: 'demo-root' } };
       await ns.kubectl([
@@ -119,7 +129,7 @@ describe('examples/ with TLS', () => {
       ]);
       await waitForAuth(ns, 'secured');
       // The members then restart, and the script below connects to a Pod's address.
-      await ready(ns, 'secured', { deadlineMs: 240_000 });
+      await restarted(ns, 'secured', withoutAuth);
       const again = async (name: string): Promise<string> => {
         const pod = (await clientOf(false)).replace('name: etcdctl', `name: ${name}`);
         await ns.kubectl(['apply', '-f', '-'], { input: pod });

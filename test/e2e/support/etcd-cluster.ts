@@ -108,6 +108,28 @@ export const ready = (ns: TestNamespace, name: string, options: WaitOptions = {}
     { deadlineMs: 120_000, ...options },
   );
 
+/**
+ * Waits until all of the `old` Pods have been replaced and the EtcdCluster is ready again. `ready` alone also returns
+ * between two restarts of a rollout, and before the first.
+ */
+export const restarted = async (
+  ns: TestNamespace,
+  name: string,
+  old: readonly Stored<Pod>[],
+  options: WaitOptions = {},
+): Promise<void> => {
+  await eventually(
+    `all members of ${ns.namespace}/${name} have restarted`,
+    async () => {
+      const pods = await podsOf(ns, name);
+      const fresh = uidsOf(pods).filter((uid) => !uidsOf(old).includes(uid));
+      if (fresh.length !== old.length) notYet(`${fresh.length} of ${old.length} Pods are new`);
+    },
+    { deadlineMs: 240_000, ...options },
+  );
+  await ready(ns, name, options);
+};
+
 /** Waits for a condition of an EtcdCluster, EtcdQuorum or EtcdMember, optionally matching its reason and message. */
 export const condition = (
   what: () => Promise<HasConditions>,

@@ -9,7 +9,7 @@ import type { EtcdMemberClient } from '../../../runtime/ports/etcd.ts';
 import { secretBytes } from '../../../runtime/ports/secrets.ts';
 import { createTenant } from '../support/account.ts';
 import { ensureBucket } from '../support/bucket.ts';
-import { condition, etcdCluster, getQuorum, podsOf, ready } from '../support/etcd-cluster.ts';
+import { condition, etcdCluster, getQuorum, podsOf, restarted } from '../support/etcd-cluster.ts';
 import { eventually, notYet } from '../support/eventually.ts';
 import { allKinds, connected, expectRejection, inNamespace, type TestNamespace } from '../support/namespace.ts';
 import {
@@ -114,7 +114,7 @@ const shareCluster = async (owner: TestNamespace, shop: TestNamespace): Promise<
   // After the snapshot, one user is created, one is deleted, and one gets a new password.
   await takeSnapshot(owner, 'before', { s3: bucket.location });
   await tenant.apply(user('later', own));
-  const watchable = (await podsOf(owner, 'demo')).map(({ metadata }) => metadata.uid);
+  const watchable = await podsOf(owner, 'demo');
   await tenant.kubectl(['delete', 'etcduser', 'root']);
   await shop.kubectl(['delete', 'secret', 'app-etcd']);
   const expected = [`${owner.namespace}/neighbour`, `${shop.namespace}/app`, `${shop.namespace}/later`, 'root'].sort();
@@ -128,12 +128,8 @@ const shareCluster = async (owner: TestNamespace, shop: TestNamespace): Promise<
       },
       SLOW_WAIT,
     );
-  await eventually(
-    'no Pod is left in which the deleted user could have a watch open',
-    async () => assert.ok((await podsOf(owner, 'demo')).every(({ metadata }) => !watchable.includes(metadata.uid))),
-    SLOW_WAIT,
-  );
-  await ready(owner, 'demo', SLOW_WAIT);
+  // No Pod may be left in which the deleted user could have a watch open.
+  await restarted(owner, 'demo', watchable, SLOW_WAIT);
   await etcdMatches('before the restore');
   const { clusterID = '' } = (await getQuorum(owner, 'demo')).status ?? {};
   await owner.apply(restoreOf('back', clusterID, { snapshotRef: { name: 'before' } }));

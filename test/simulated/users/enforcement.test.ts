@@ -62,6 +62,24 @@ inHarness(
   },
 );
 
+inHarness(
+  'enabling authentication is reported as complete only after the restarts',
+  (harness) => bootstrappedWithTls(harness),
+  async (harness) => {
+    const before = podUIDs(harness);
+    const oldPodsWhenReady = new Set<string>();
+    harness.store.onChange(() => {
+      const { authEnabled, conditions } = harness.quorum?.status ?? {};
+      if (authEnabled === true && conditions?.some(({ type, status }) => type === 'Ready' && status === 'True'))
+        for (const uid of podUIDs(harness)) if (before.includes(uid)) oldPodsWhenReady.add(uid);
+    });
+    harness.edit({ auth: { enabled: true } });
+    await untilExposure(harness, 'True UsersNotIsolated');
+    await harness.settled();
+    assert.deepEqual([condition(harness, 'Ready')?.status, [...oldPodsWhenReady]], ['True', []]);
+  },
+);
+
 describe('the watches of a user', () => {
   for (const [what, change] of Object.entries({
     'it is deleted': (harness: Harness) => deleteUser(harness, APP),
