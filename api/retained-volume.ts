@@ -3,7 +3,8 @@
  * it cannot parse.
  */
 
-import { ANNOTATIONS, LABELS } from './names.ts';
+import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
+import { ANNOTATIONS, LABELS, memberOfIncarnation } from './names.ts';
 
 /** What a member needs to resume from a retained volume. */
 export type RetainedMember = {
@@ -80,4 +81,57 @@ const parseObject = (text: string | undefined): { readonly [field: string]: unkn
   } catch {
     return {};
   }
+};
+
+/** Parses the revision floor annotation, which holds the lowest revision at which the volume's member may start. */
+export const parseRevisionFloor = (annotation: string | undefined): bigint | undefined =>
+  annotation !== undefined && /^\d{1,19}$/.test(annotation) ? BigInt(annotation) : undefined;
+
+/** A volume that was retained when an EtcdCluster was deleted. */
+export type RetainedVolume = {
+  readonly name: string;
+  readonly uid: string;
+  /** Name of the EtcdMember that it belonged to. */
+  readonly member: string;
+  readonly deleting: boolean;
+  /** When it expires. Undefined if it is kept until the user deletes it. */
+  readonly until: number | undefined;
+  /** The lowest revision at which its member may start. A cluster that replaced another has higher revisions. */
+  readonly revision?: bigint | undefined;
+  /** Absent if no member can resume from it, for example because it was only kept for inspection. */
+  readonly of?: RetainedMember | undefined;
+};
+
+export const readRetainedVolume = (metadata: ObjectMeta = {}): RetainedVolume => {
+  const { name = '', uid = '', labels = {}, annotations = {}, deletionTimestamp } = metadata;
+  return {
+    name,
+    uid,
+    // Derived from the name because a user may have changed the label, and the cluster would then wait forever for an
+    // EtcdMember that does not exist.
+    member: memberOfIncarnation(name),
+    deleting: deletionTimestamp !== undefined,
+    until: expiryOf(labels, annotations),
+    revision: parseRevisionFloor(annotations[ANNOTATIONS.revisionFloor]),
+    of: parseRetainedMember(annotations[ANNOTATIONS.retainedMember]),
+  };
+};
+
+export type MemberVolume = RetainedVolume & { readonly of: RetainedMember };
+
+export const isMemberVolume = (volume: RetainedVolume): volume is MemberVolume =>
+  volume.of !== undefined && !volume.deleting;
+
+/**
+ * The volumes of the most recent cluster, which is the one with the highest revision. Others may belong to a cluster
+ * that a recovery or restore replaced. The deletion time does not distinguish them, because all volumes were retained
+ * at about the same time.
+ */
+export const volumesOfLastCluster = (volumes: readonly RetainedVolume[]): readonly MemberVolume[] => {
+  const members = volumes.filter(isMemberVolume);
+  const last = members.toSorted(
+    (a, b) =>
+      Number((b.revision ?? 0n) - (a.revision ?? 0n)) || b.of.deletedAt - a.of.deletedAt || (a.name < b.name ? -1 : 1),
+  )[0]?.of;
+  return members.filter(({ of }) => of.clusterID === last?.clusterID);
 };

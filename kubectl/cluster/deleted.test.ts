@@ -59,6 +59,28 @@ describe('deleted clusters with retained volumes', () => {
     );
   });
 
+  it('are described by the volumes that they would resume from, not by those that a restore has replaced', () => {
+    const named = (name: string, revision: string, clusterID: string, until?: number): PersistentVolumeClaim => {
+      const { metadata = {} } = volume('team-a', 'demo', NOW, until);
+      const member = String(metadata.annotations?.[ANNOTATIONS.retainedMember]).replace('c1', clusterID);
+      const annotations = { [ANNOTATIONS.revisionFloor]: revision, [ANNOTATIONS.retainedMember]: member };
+      return { metadata: { ...metadata, name, annotations: { ...metadata.annotations, ...annotations } } };
+    };
+    const both = [named('demo-0-newer', '1000000004', 'c2', NOW + 72 * HOUR), named('demo-0-older', '4', 'c1')];
+    for (const listed of [both, both.toReversed()]) {
+      const { deleted, keptVolumes } = findRetained(listed);
+      assert.deepEqual(
+        [deleted.map((cluster) => [formatRetention(cluster), cluster.finalSnapshot]), keptVolumes],
+        [[['until 2026-01-04 00:00 UTC', 's3://b/demo.db']], [{ name: 'demo-0-older', namespace: 'team-a' }]],
+      );
+    }
+  });
+
+  it('are not listed while their volumes are being deleted', () => {
+    const metadata = { ...volume('team-a', 'demo', NOW).metadata, deletionTimestamp: '2026-01-01T00:00:00Z' };
+    assert.deepEqual(findRetained([{ metadata }]), { deleted: [], keptVolumes: [] });
+  });
+
   it('do not expire if an earlier release retained them', () => {
     const old = volume('team-a', 'demo', NOW, NOW + 72 * HOUR);
     delete old.metadata?.annotations?.[ANNOTATIONS.finalSnapshot];

@@ -1,7 +1,7 @@
 /** Finds retained volumes: those from which a deleted cluster can be resumed, and those that were kept for their data. */
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, LABELS } from '../../api/names.ts';
-import { expiryOf, parseRetainedMember } from '../../api/retained-volume.ts';
+import { readRetainedVolume, volumesOfLastCluster } from '../../api/retained-volume.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 
 export type KeptVolume = {
@@ -24,26 +24,37 @@ export type Retained = {
   readonly keptVolumes: readonly KeptVolume[];
 };
 
+const toKept = (volume: PersistentVolumeClaim): KeptVolume => {
+  const { name, until } = readRetainedVolume(volume.metadata);
+  const namespace = volume.metadata?.namespace ?? '';
+  return until === undefined ? { name, namespace } : { name, namespace, until: new Date(until).toISOString() };
+};
+
 export const findRetained = (volumes: readonly PersistentVolumeClaim[]): Retained => {
-  const deleted = new Map<string, DeletedCluster>();
+  const deleted: DeletedCluster[] = [];
   const keptVolumes: KeptVolume[] = [];
-  for (const { metadata: { labels = {}, annotations = {}, namespace = '', name = '' } = {} } of volumes) {
-    const cluster = labels[LABELS.retained];
-    const member = parseRetainedMember(annotations[ANNOTATIONS.retainedMember]);
-    const expiry = expiryOf(labels, annotations);
-    const until = expiry === undefined ? undefined : new Date(expiry).toISOString();
-    if (cluster === undefined || member === undefined) {
-      keptVolumes.push({ name, namespace, ...omitUndefined({ until }) });
-      continue;
-    }
-    deleted.set(`${namespace}/${cluster}`, {
-      name: cluster,
-      namespace,
-      deletedAt: new Date(member.deletedAt).toISOString(),
-      ...omitUndefined({ until, finalSnapshot: annotations[ANNOTATIONS.finalSnapshot] || undefined }),
+  const remaining = volumes.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
+  const byCluster = Map.groupBy(
+    remaining,
+    ({ metadata }) => `${metadata?.namespace}/${metadata?.labels?.[LABELS.retained]}`,
+  );
+  for (const ofCluster of byCluster.values()) {
+    // The other volumes may have data that a restore or recovery has replaced, with another expiry.
+    const last = volumesOfLastCluster(ofCluster.map(({ metadata }) => readRetainedVolume(metadata)))[0]?.of;
+    const resumes = (volume: PersistentVolumeClaim): boolean =>
+      last !== undefined && readRetainedVolume(volume.metadata).of?.clusterID === last.clusterID;
+    keptVolumes.push(...ofCluster.filter((volume) => !resumes(volume)).map(toKept));
+    const volume = ofCluster.find(resumes);
+    if (volume === undefined || last === undefined) continue;
+    const { labels = {}, annotations = {} } = volume.metadata ?? {};
+    deleted.push({
+      ...toKept(volume),
+      name: labels[LABELS.retained] ?? '',
+      deletedAt: new Date(last.deletedAt).toISOString(),
+      ...omitUndefined({ finalSnapshot: annotations[ANNOTATIONS.finalSnapshot] || undefined }),
     });
   }
-  return { deleted: [...deleted.values()].sort((a, b) => b.deletedAt.localeCompare(a.deletedAt)), keptVolumes };
+  return { deleted: deleted.sort((a, b) => b.deletedAt.localeCompare(a.deletedAt)), keptVolumes };
 };
 
 /** How long the volumes are retained, such as `until 2026-12-25 02:12 UTC`. */

@@ -1,26 +1,11 @@
 /** Predicts whether a new EtcdCluster resumes from the retained volumes of a deleted one, with the controller's own rule. */
+
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import type { EtcdQuorumSpec } from '../../api/generated/etcdquorum.gen.ts';
-import { ANNOTATIONS, memberOfIncarnation } from '../../api/names.ts';
 import type { Reason } from '../../api/reasons.ts';
-import { parseRetainedMember } from '../../api/retained-volume.ts';
-import type { ObservedRetained } from '../../runtime/core/cluster/observed.ts';
-import { resumeRefusal, volumesOfLastCluster } from '../../runtime/core/deletion/undelete.ts';
+import { readRetainedVolume, volumesOfLastCluster } from '../../api/retained-volume.ts';
+import { resumeRefusal } from '../../runtime/core/deletion/undelete.ts';
 import type { Resumed, Simulated } from '../cluster/forecast.ts';
-
-const toRetained = ({ metadata = {} }: PersistentVolumeClaim): ObservedRetained => {
-  const { name = '', uid = '', annotations = {}, deletionTimestamp } = metadata;
-  const revision = annotations[ANNOTATIONS.revisionFloor] ?? '';
-  return {
-    name,
-    uid,
-    member: memberOfIncarnation(name),
-    deleting: deletionTimestamp !== undefined,
-    until: undefined,
-    revision: /^\d+$/.test(revision) ? BigInt(revision) : undefined,
-    of: parseRetainedMember(annotations[ANNOTATIONS.retainedMember]),
-  };
-};
 
 /** Undefined if the operator bootstraps a new cluster instead. */
 export const simulateResume = (
@@ -29,7 +14,8 @@ export const simulateResume = (
   spec: EtcdQuorumSpec,
   retained: readonly PersistentVolumeClaim[],
 ): ({ readonly resumes: Resumed } & Pick<Simulated, 'stops'>) | undefined => {
-  const volumes = spec.medium === 'Memory' ? [] : volumesOfLastCluster(retained.map(toRetained));
+  const volumes =
+    spec.medium === 'Memory' ? [] : volumesOfLastCluster(retained.map(({ metadata }) => readRetainedVolume(metadata)));
   const [first] = volumes;
   if (first === undefined) return undefined;
   const message = resumeRefusal({ namespace, cluster }, spec, volumes);

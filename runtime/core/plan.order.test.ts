@@ -2,12 +2,14 @@
  * Documents why each rule precedes the next one in its phase. `both` builds a state in which both rules return a step
  * and the first must win. If the order does not matter, `free` gives the reason.
  */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { RetainedVolume } from '../../api/retained-volume.ts';
 import { fingerprint } from '../../api/util/fingerprint.ts';
 import { parseObserved } from '../../test/simulated/scenarios/notation.ts';
 import { known, unknown } from './cluster/fact.ts';
-import type { Observed, ObservedMember, ObservedPod, ObservedQuorum, ObservedRetained } from './cluster/observed.ts';
+import type { Observed, ObservedMember, ObservedPod, ObservedQuorum } from './cluster/observed.ts';
 import { classify } from './cluster/state.ts';
 import type { ObservedCertificate, ObservedSecret } from './cluster/trust.ts';
 import { PHASES, plan } from './plan.ts';
@@ -128,7 +130,7 @@ const pendingRestores: NonNullable<Observed['restores']> = [
 const foreignPods: Observed['foreign'] = [{ kind: 'Pod', name: 'demo-x', serving: true, slot: undefined }];
 
 /** A retained volume of a deleted cluster. Without `until`, it never expires. */
-const retained = (until: number | undefined): ObservedRetained => ({
+const retained = (until: number | undefined): RetainedVolume => ({
   name: 'demo-0-aaaaa',
   uid: 'v',
   member: 'demo-0',

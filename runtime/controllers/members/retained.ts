@@ -1,28 +1,18 @@
 /** Finds the volumes that were retained when an EtcdCluster with this name was deleted. */
+
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
-import { ANNOTATIONS, LABELS, memberOfIncarnation } from '../../../api/names.ts';
-import { expiryOf, parseRetainedMember } from '../../../api/retained-volume.ts';
+import { ANNOTATIONS, LABELS } from '../../../api/names.ts';
+import { type RetainedVolume, readRetainedVolume } from '../../../api/retained-volume.ts';
 import { type Fact, known, unknownFromError } from '../../core/cluster/fact.ts';
-import type { ObservedQuorum, ObservedRetained } from '../../core/cluster/observed.ts';
+import type { ObservedQuorum } from '../../core/cluster/observed.ts';
 import { resources, type Stored } from '../../ports/kube.ts';
 import { type ClusterName, type ControllerContext, clusterKey } from '../context.ts';
 import { isDeleting } from '../observe/metadata.ts';
-import { parseRevisionFloor } from '../observe/volumes.ts';
 
-const observedRetained = (ctx: ControllerContext, volume: Stored<PersistentVolumeClaim>): ObservedRetained => {
-  const { name, uid, labels = {}, annotations = {} } = volume.metadata;
-  return {
-    name,
-    uid,
-    // Derived from the name because a user may have changed the label, and the cluster would then wait forever for an
-    // EtcdMember that does not exist.
-    member: memberOfIncarnation(name),
-    deleting: isDeleting(ctx, volume),
-    until: expiryOf(labels, annotations),
-    revision: parseRevisionFloor(annotations[ANNOTATIONS.revisionFloor]),
-    of: parseRetainedMember(annotations[ANNOTATIONS.retainedMember]),
-  };
-};
+const observedRetained = (ctx: ControllerContext, volume: Stored<PersistentVolumeClaim>): RetainedVolume => ({
+  ...readRetainedVolume(volume.metadata),
+  deleting: isDeleting(ctx, volume),
+});
 
 /**
  * Whether the final snapshot was on a PersistentVolumeClaim that has been deleted since, as happens when a prune removes
@@ -31,7 +21,7 @@ const observedRetained = (ctx: ControllerContext, volume: Stored<PersistentVolum
 const hasLostSnapshot = async (
   { kube }: ControllerContext,
   { metadata: { namespace = '', annotations = {} } }: Stored<PersistentVolumeClaim>,
-  { of }: ObservedRetained,
+  { of }: RetainedVolume,
   signal: AbortSignal,
 ): Promise<boolean> => {
   const name = /^pvc:\/\/([^/]+)/.exec(annotations[ANNOTATIONS.finalSnapshot] ?? '')?.[1];
@@ -57,7 +47,7 @@ export const observeRetainedVolumes = async (
   cluster: ClusterName,
   quorum: ObservedQuorum | undefined,
   signal: AbortSignal,
-): Promise<Fact<readonly ObservedRetained[]> | undefined> => {
+): Promise<Fact<readonly RetainedVolume[]> | undefined> => {
   const { namespace, name } = cluster;
   const isCached = ctx.caches.retainedVolumes.byIndex(clusterKey(cluster)).length > 0;
   if (!isCached && (quorum === undefined || !needsFreshRead(quorum))) return undefined;

@@ -1,6 +1,8 @@
 /** Observes a member's volume: its annotations, any provisioning error, and the nodes that can mount it. */
+
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.js';
 import { ANNOTATIONS, incarnationName, LABELS, seedPodNameFor } from '../../../api/names.ts';
+import { parseRevisionFloor } from '../../../api/retained-volume.ts';
 import type { ObservedPod, ObservedQuorum, ObservedVolume } from '../../core/cluster/observed.ts';
 import { parseGrowth } from '../../core/updates/growth-note.ts';
 import type { Stored } from '../../ports/kube.ts';
@@ -67,10 +69,6 @@ const resizeCondition = ({ status }: PersistentVolumeClaim): ObservedVolume['res
   );
   return found === undefined ? undefined : { type: found.type, message: found.message };
 };
-
-/** Parses the revision floor annotation, which holds the lowest revision at which the volume's member may start. */
-export const parseRevisionFloor = (annotation: string | undefined): bigint | undefined =>
-  annotation !== undefined && /^\d{1,19}$/.test(annotation) ? BigInt(annotation) : undefined;
 
 const observeUnserved = (uid: string, servedUID: string | undefined): ObservedVolume['unserved'] => {
   if (servedUID === uid) return undefined;

@@ -11,7 +11,7 @@ import type { EtcdQuorumSpec, EtcdQuorumStatus } from '../../../api/generated/et
 import type { EtcdRestoreStatus } from '../../../api/generated/etcdrestore.gen.ts';
 import type { EtcdSnapshotStatus } from '../../../api/generated/etcdsnapshot.gen.ts';
 import type { MemberRequest } from '../../../api/names.ts';
-import type { RetainedMember } from '../../../api/retained-volume.ts';
+import type { RetainedVolume } from '../../../api/retained-volume.ts';
 import type { EtcdMemberStatus as EtcdAnswer, EtcdHashKv, EtcdMembership } from '../../ports/etcd.ts';
 import type { PeerGreeting } from '../../ports/peers.ts';
 import type { KnownSnapshot } from '../store/known-snapshots.ts';
@@ -288,21 +288,6 @@ export type ObservedEarlyVolume = ObservedPlaceholder & {
   readonly createdWith: string | undefined;
   /** Whether it is bound or the scheduler has chosen its node. */
   readonly isPlaced: boolean;
-};
-
-/** A volume that was retained when an EtcdCluster of this name was deleted. */
-export type ObservedRetained = {
-  readonly name: string;
-  readonly uid: string;
-  /** Name of the EtcdMember that it belonged to. */
-  readonly member: string;
-  readonly deleting: boolean;
-  /** When it expires. Undefined if it is kept until the user deletes it. */
-  readonly until: Instant | undefined;
-  /** The lowest revision at which its member may start. A cluster that replaced another has higher revisions. */
-  readonly revision?: bigint | undefined;
-  /** Absent if no member can resume from it, for example because it was only kept for inspection. */
-  readonly of?: RetainedMember | undefined;
 };
 
 /** One slot: the EtcdMember with the Pods and volumes of all its incarnations. */
@@ -591,7 +576,7 @@ export type Observed = {
   /**
    * Absent if there are none. Read without a cache before a bootstrap, which must not miss a deleted cluster's data.
    */
-  readonly retained?: Fact<readonly ObservedRetained[]> | undefined;
+  readonly retained?: Fact<readonly RetainedVolume[]> | undefined;
   /** Absent if there are none. Only looked up if a recorded Pod or volume is missing. */
   readonly unlabelled?: Fact<readonly ObservedUnlabelled[]> | undefined;
   /** The endpoints of the takeover's Service. Absent if there is no takeover or it has finished. */

@@ -6,12 +6,16 @@
 
 import type { EtcdQuorumSpec } from '../../../api/generated/etcdquorum.gen.ts';
 import { LABELS } from '../../../api/names.ts';
-import type { RetainedMember } from '../../../api/retained-volume.ts';
+import {
+  isMemberVolume,
+  type MemberVolume,
+  type RetainedVolume,
+  volumesOfLastCluster,
+} from '../../../api/retained-volume.ts';
 import { minorOf, needsDowngrade, validateVersionChange } from '../../../api/upgrade-path.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { type Instant, known } from '../cluster/fact.ts';
 import { wait } from '../cluster/hold.ts';
-import type { ObservedRetained } from '../cluster/observed.ts';
 import { named, RETRY_MS, type Rule } from '../cluster/rule.ts';
 import type { ClusterState, Recorded } from '../cluster/state.ts';
 import type { Step } from '../cluster/steps.ts';
@@ -20,25 +24,6 @@ import { bootstrapSourceURI } from '../store/sources.ts';
 
 /** Maximum requeue delay while waiting for volumes to expire, since the user may change the expiry time. */
 const MAX_EXPIRY_RECHECK_MS = 3_600_000;
-
-type MemberVolume = ObservedRetained & { readonly of: RetainedMember };
-
-const isMemberVolume = (volume: ObservedRetained): volume is MemberVolume =>
-  volume.of !== undefined && !volume.deleting;
-
-/**
- * The volumes of the most recent cluster, which is the one with the highest revision. Others may belong to a cluster
- * that a recovery or restore replaced. The deletion time does not distinguish them, because all volumes were retained
- * at about the same time.
- */
-export const volumesOfLastCluster = (volumes: readonly ObservedRetained[]): readonly MemberVolume[] => {
-  const members = volumes.filter(isMemberVolume);
-  const last = members.toSorted(
-    (a, b) =>
-      Number((b.revision ?? 0n) - (a.revision ?? 0n)) || b.of.deletedAt - a.of.deletedAt || (a.name < b.name ? -1 : 1),
-  )[0]?.of;
-  return members.filter(({ of }) => of.clusterID === last?.clusterID);
-};
 
 /**
  * Retained volumes of the current cluster whose members have none. This happens if the EtcdQuorum, and with it
@@ -121,7 +106,7 @@ const beginReturn = (s: Recorded, volumes: readonly MemberVolume[]): Step | unde
  * Reassigns all volumes to the cluster in one step, and only once each has its EtcdMember. If one member started alone,
  * the others could be mistaken for lost.
  */
-const reassignVolumes = (s: Recorded, retained: readonly ObservedRetained[]): Step => {
+const reassignVolumes = (s: Recorded, retained: readonly RetainedVolume[]): Step => {
   const volumes = retained.filter(isMemberVolume).filter(({ of }) => of.clusterID === s.clusterID);
   if (volumes.length === 0 && s.slots.every(({ member }) => member.volumes.length === 0)) {
     return { do: 'ForgetRecord', why: 'the retained volumes that the cluster was resuming from were deleted' };
@@ -176,7 +161,7 @@ const mayResume = (s: ClusterState): boolean => {
 
 const isExpired =
   (now: Instant) =>
-  ({ until, deleting }: ObservedRetained): boolean =>
+  ({ until, deleting }: RetainedVolume): boolean =>
     !deleting && until !== undefined && until <= now;
 
 export const deleteExpired: Rule = {

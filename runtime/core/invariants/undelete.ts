@@ -1,10 +1,10 @@
 /** Invariants for resuming a deleted cluster from its retained volumes, and for deleting them. */
-import type { ObservedRetained } from '../cluster/observed.ts';
+import type { RetainedVolume } from '../../../api/retained-volume.ts';
 import type { ClusterState } from '../cluster/state.ts';
 import type { ObjectName } from '../cluster/steps.ts';
 import { allPods, forSteps, type Invariant, stillExist } from './invariant.ts';
 
-const retained = ({ observed }: ClusterState): readonly ObservedRetained[] =>
+const retained = ({ observed }: ClusterState): readonly RetainedVolume[] =>
   observed.retained?.known === true ? observed.retained.value : [];
 
 const notRetained = (s: ClusterState, volumes: readonly ObjectName[]): string | undefined => {
