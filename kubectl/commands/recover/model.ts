@@ -2,9 +2,11 @@
  * Builds the result of `recover`: the progress of a recovery from quorum loss. All state is read from the cluster, so
  * the user can exit at any point and anyone can resume.
  */
+
 import type { EtcdQuorumStatus } from '../../../api/generated/etcdquorum.gen.ts';
 import type { Reason } from '../../../api/reasons.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { revisionRange } from '../../../api/util/revision-range.ts';
 import { type Kubectl, patchSpec, type Suggestion } from '../../advice/actions.ts';
 import type { ClusterExplanation, MemberProblem } from '../../advice/explain.ts';
 import type { RecoveryChoice } from '../../cluster/details.ts';
@@ -13,7 +15,6 @@ import type { NotShown, ObservedCluster } from '../../cluster/observed.ts';
 import { ifKnown } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { membersToWaitFor, unresponsiveMembers } from '../../cluster/unreachable.ts';
-import { revisionRange } from '../restore/archive-target.ts';
 
 /**
  * - `NotLost`: the cluster has quorum and no recovery is in progress.

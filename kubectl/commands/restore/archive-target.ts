@@ -1,6 +1,8 @@
 /** Compares the target of a point-in-time recovery with what is known about the archive. */
+
 import { type ArchiveTarget, type ArchiveWindow, MAX_REPORTED } from '../../../api/backup/archive.ts';
 import { isClusterID } from '../../../api/names.ts';
+import { revisionRange } from '../../../api/util/revision-range.ts';
 import type { Action, Kubectl } from '../../advice/actions.ts';
 import { showHistory } from '../../advice/archive-actions.ts';
 import type { Refusal } from '../../advice/progress.ts';
@@ -16,9 +18,6 @@ export const describeTarget = ({ time, revision, closed, clusterID }: ArchiveTar
 /** The arguments for kubectl. */
 export const restoreAtCommand = (cluster: string, at: string, clusterID?: string): string =>
   `etcd restore ${cluster} --at ${shellQuote(at)}${clusterID === undefined ? '' : ` --cluster-id ${shellQuote(clusterID)}`}`;
-
-export const revisionRange = (first: bigint, last: string): string =>
-  BigInt(last) === first ? `revision ${last}` : `revisions ${first} to ${last}`;
 
 const currentID = ({ quorum }: ObservedCluster): string | undefined => ifKnown(quorum)?.status?.clusterID;
 

@@ -13,6 +13,7 @@ import { passwordClientsAdvice } from '../../../api/password-clients.ts';
 import { hasTrait } from '../../../api/reason-traits.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { revisionRange } from '../../../api/util/revision-range.ts';
 import { type Action, type Kubectl, startRecovery } from '../../advice/actions.ts';
 import type { Refusal, TaskProgress, TaskStage } from '../../advice/progress.ts';
 import { ARCHIVING_SUSPENDED, isArchiveSuspended, observedArchive } from '../../cluster/archive.ts';
@@ -25,7 +26,6 @@ import {
   findTargetBlocker,
   knownWindows,
   restoreAtCommand,
-  revisionRange,
   storedWindows,
   suggestTargets,
 } from './archive-target.ts';

@@ -9,6 +9,7 @@ import { adviceClause, passwordClientsAdvice } from '../../../api/password-clien
 import type { Reason } from '../../../api/reasons.ts';
 import { equalJson } from '../../../api/util/equal-json.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import { revisionRange } from '../../../api/util/revision-range.ts';
 import { buildConditions } from '../cluster/conditions.ts';
 import type { Instant } from '../cluster/fact.ts';
 import type { ObservedSeed, RestoreSource } from '../cluster/observed.ts';
@@ -69,7 +70,7 @@ export const describeLostData = ({
     return `all data of cluster ${lostClusterID}, up to revision ${before}; the ${verifiedNoun(verified)} is from ${verified.clusterID === undefined ? 'an unknown cluster' : `cluster ${verified.clusterID}`}`;
   }
   const since = verified.time === undefined ? '' : `, written since ${verified.time}`;
-  return before > snapshot ? `revisions ${snapshot + 1n} to ${before} of cluster ${lostClusterID}${since}` : 'nothing';
+  return before > snapshot ? `${revisionRange(snapshot + 1n, before)} of cluster ${lostClusterID}${since}` : 'nothing';
 };
 
 const complete = (restored: Pick<EtcdRestoreStatus, 'uri' | 'verified'>): RestoreState => ({

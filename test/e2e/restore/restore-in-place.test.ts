@@ -4,6 +4,7 @@
  * clients were cut off, the cluster rolls back to its old data. A good snapshot replaces the data, even if it predates
  * an upgrade and a root password change.
  */
+
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -11,6 +12,7 @@ import { describe, test } from 'node:test';
 import { parse } from 'yaml';
 import type { EtcdRestore } from '../../../api/generated/etcdrestore.gen.ts';
 import { incarnationName } from '../../../api/names.ts';
+import { revisionRange } from '../../../api/util/revision-range.ts';
 import { EtcdError } from '../../../runtime/ports/etcd.ts';
 import { ensureBucket } from '../support/bucket.ts';
 import {
@@ -190,7 +192,7 @@ describe('an EtcdRestore', { skip }, () => {
       assert.equal(complete.before?.revision, String(revision));
       assert.equal(
         complete.lost,
-        `revisions ${BigInt(oldSnapshot.revision ?? '0') + 1n} to ${revision} of cluster ${clusterID}`,
+        `${revisionRange(BigInt(oldSnapshot.revision ?? '0') + 1n, revision)} of cluster ${clusterID}`,
       );
       assert.ok(now.revision > revision + 999_999_999n, 'no revision is reused');
       await assert.rejects(

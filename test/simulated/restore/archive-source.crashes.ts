@@ -123,7 +123,7 @@ export const crashTests: readonly CrashTest[] = [
       await harness.until(reached('Complete'), 'the restore is complete');
       const status = statusOf(harness);
       assert.equal(status.uri, `${URI}?time=2026-01-01T00:00:08Z&clusterID=${clusterID}`);
-      assert.equal(status.lost, `revisions 3 to 3 of cluster ${clusterID}, written since ${ARCHIVED_UNTIL}`);
+      assert.equal(status.lost, `revision 3 of cluster ${clusterID}, written since ${ARCHIVED_UNTIL}`);
       assert.ok(status.conditions?.[0]?.message?.includes(`(revision 2, as of ${ARCHIVED_UNTIL})`));
       assert.ok(BigInt(status.after?.revision ?? 0) >= REVISION_BUMP + 5000n);
       harness.remove(resources.etcdrestores, 'back');

@@ -18,6 +18,7 @@ import {
   parseOrdinal,
   peerURL,
 } from '../../../api/names.ts';
+import type { RetainedVolume } from '../../../api/retained-volume.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
 import { acceptSpec } from '../../../functions/composing/accepted.ts';
 import type { Cluster as FunctionCluster } from '../../../functions/composing/cluster.ts';
@@ -31,7 +32,6 @@ import type {
   Observed,
   ObservedForeign,
   ObservedPod,
-  ObservedRetained,
   ObservedSeed,
   ObservedVolume,
 } from '../../../runtime/core/cluster/observed.ts';
@@ -694,14 +694,7 @@ const findForeignObjects = (sim: Simulation): readonly ObservedForeign[] => {
   return [...sim.foreign, ...ours('Pod', sim.pods), ...ours('volume', sim.volumes)];
 };
 
-const observedRetained = ({
-  name,
-  uid,
-  member,
-  until,
-  of,
-  floor,
-}: Simulation['retained'][number]): ObservedRetained => ({
+const observedRetained = ({ name, uid, member, until, of, floor }: Simulation['retained'][number]): RetainedVolume => ({
   name,
   uid,
   member,
