@@ -123,7 +123,9 @@ test(
       await assert.rejects(submit(manifest(kind, { name: 'copy', labels }), '--as=jane'), /remove the label/);
       await ns.kubectl(['annotate', kind, 'restored', 'team=a', '--as=jane']);
     }
-    const patch = ['patch', 'etcdsnapshotschedule', '--as=jane', '--type=merge', '-p', JSON.stringify(otherStore)];
+    // The baseline would reject another ServiceAccount, with or without the label.
+    const otherBucket = { spec: { destination: store({ bucket: 'other' }) } };
+    const patch = ['patch', 'etcdsnapshotschedule', '--as=jane', '--type=merge', '-p', JSON.stringify(otherBucket)];
     await ns.kubectl([...patch, 'own']);
     await assert.rejects(ns.kubectl([...patch, 'restored']), /change spec\.backup/);
   }),
