@@ -24,34 +24,32 @@ export type Retained = {
   readonly keptVolumes: readonly KeptVolume[];
 };
 
-const toKept = (volume: PersistentVolumeClaim): KeptVolume => {
-  const { name, until } = readRetainedVolume(volume.metadata);
-  const namespace = volume.metadata?.namespace ?? '';
-  return until === undefined ? { name, namespace } : { name, namespace, until: new Date(until).toISOString() };
-};
+const readVolume = ({ metadata = {} }: PersistentVolumeClaim) => ({
+  ...readRetainedVolume(metadata),
+  namespace: metadata.namespace ?? '',
+  cluster: metadata.labels?.[LABELS.retained] ?? '',
+  finalSnapshot: metadata.annotations?.[ANNOTATIONS.finalSnapshot] || undefined,
+});
+
+const toKept = ({ name, namespace, until }: ReturnType<typeof readVolume>): KeptVolume =>
+  until === undefined ? { name, namespace } : { name, namespace, until: new Date(until).toISOString() };
 
 export const findRetained = (volumes: readonly PersistentVolumeClaim[]): Retained => {
   const deleted: DeletedCluster[] = [];
   const keptVolumes: KeptVolume[] = [];
-  const remaining = volumes.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
-  const byCluster = Map.groupBy(
-    remaining,
-    ({ metadata }) => `${metadata?.namespace}/${metadata?.labels?.[LABELS.retained]}`,
-  );
-  for (const ofCluster of byCluster.values()) {
+  const remaining = volumes.map(readVolume).filter(({ deleting }) => !deleting);
+  for (const ofCluster of Map.groupBy(remaining, ({ namespace, cluster }) => `${namespace}/${cluster}`).values()) {
     // The other volumes may have data that a restore or recovery has replaced, with another expiry.
-    const last = volumesOfLastCluster(ofCluster.map(({ metadata }) => readRetainedVolume(metadata)))[0]?.of;
-    const resumes = (volume: PersistentVolumeClaim): boolean =>
-      last !== undefined && readRetainedVolume(volume.metadata).of?.clusterID === last.clusterID;
-    keptVolumes.push(...ofCluster.filter((volume) => !resumes(volume)).map(toKept));
-    const volume = ofCluster.find(resumes);
-    if (volume === undefined || last === undefined) continue;
-    const { labels = {}, annotations = {} } = volume.metadata ?? {};
+    const last = volumesOfLastCluster(ofCluster)[0]?.of;
+    const resumed = ofCluster.filter(({ of }) => of !== undefined && of.clusterID === last?.clusterID);
+    keptVolumes.push(...ofCluster.filter((volume) => !resumed.includes(volume)).map(toKept));
+    const [volume] = resumed;
+    if (volume?.of === undefined) continue;
     deleted.push({
       ...toKept(volume),
-      name: labels[LABELS.retained] ?? '',
-      deletedAt: new Date(last.deletedAt).toISOString(),
-      ...omitUndefined({ finalSnapshot: annotations[ANNOTATIONS.finalSnapshot] || undefined }),
+      name: volume.cluster,
+      deletedAt: new Date(volume.of.deletedAt).toISOString(),
+      ...omitUndefined({ finalSnapshot: volume.finalSnapshot }),
     });
   }
   return { deleted: deleted.sort((a, b) => b.deletedAt.localeCompare(a.deletedAt)), keptVolumes };

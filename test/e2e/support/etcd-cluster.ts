@@ -109,8 +109,8 @@ export const ready = (ns: TestNamespace, name: string, options: WaitOptions = {}
   );
 
 /**
- * Waits until all of the `old` Pods have been replaced and the EtcdCluster is ready again. `ready` alone also returns
- * between two restarts of a rollout, and before the first.
+ * Waits until all of the `old` Pods have been replaced and the EtcdCluster is ready again. `ready` alone may return
+ * before the restarts are due, as after the deletion of an EtcdUser.
  */
 export const restarted = async (
   ns: TestNamespace,
