@@ -19,6 +19,10 @@ const part = (name: string): Suite => ({ name, commands: [['test/run.ts', '--var
 const sideBySide = (...lanes: readonly (readonly Suite[])[]): Suite[] =>
   lanes.flatMap((suites, lane) => suites.map((suite) => ({ ...suite, lane, env: SHORT_WAITS })));
 
+const inLane = (lane: number, ...suites: readonly Suite[]): Suite[] => suites.map((suite) => ({ ...suite, lane }));
+
+const model: Suite = { name: 'model', commands: [['test/simulated/model/cli.ts', '--gate']] };
+
 /** Fixed seeds make the result repeatable. Seed 1 already runs in the part `contract`, with fewer rounds. */
 const ARCHIVE_SEEDS = [2, 3, 4];
 
@@ -35,10 +39,13 @@ const archiveSoak: Suite = {
 };
 
 export const gate: readonly Suite[] = [
-  ...['check', 'unit', 'bundles', 'schema', 'golden', 'smoke', 'e2e', 'faults'].map(part),
-  { name: 'model', commands: [['test/simulated/model/cli.ts', '--gate']] },
+  part('check'),
+  // The slow platform needs the whole cluster, but leaves the CPUs to the suites that need no cluster.
+  ...inLane(0, acceptance('slow-platform')),
+  ...inLane(1, ...['unit', 'bundles', 'schema', 'golden', 'contract'].map(part), model, archiveSoak),
+  ...['smoke', 'e2e', 'faults'].map(part),
   ...sideBySide(
-    [part('contract'), archiveSoak, ...['site', 'versions', 'deploy', 'rendering', 'commands'].map(acceptance)],
+    ['site', 'versions', 'deploy', 'rendering', 'commands', 'idle-log', 'cloud-stores', 'applications'].map(acceptance),
     // One lane, because a takeover looks for a running old operator in all namespaces.
     [
       'adoption',
@@ -53,7 +60,6 @@ export const gate: readonly Suite[] = [
       'plugin-page',
       'remedies',
       'other-hands',
-      'idle-log',
     ].map(acceptance),
     [
       'managed-security',
@@ -62,19 +68,11 @@ export const gate: readonly Suite[] = [
       'restore-keys',
       'deleted-by-mistake',
       'production-cluster',
-      'applications',
       'web-identity',
     ].map(acceptance),
-    [
-      'growth',
-      'composition',
-      'cloud-stores',
-      'etcd-upgrade',
-      'moves',
-      'constraints',
-      'silent-corruption',
-      'default-quota',
-    ].map(acceptance),
+    ['growth', 'composition', 'etcd-upgrade', 'moves', 'constraints', 'silent-corruption', 'default-quota'].map(
+      acceptance,
+    ),
   ),
   // These measure time, fill the CPUs, or need the operator's own waits.
   ...['takeover', 'slow-member', 'calm', 'policy-waves', 'bad-commits', 'sequences'].map(acceptance),
@@ -93,7 +91,6 @@ export const gate: readonly Suite[] = [
     'plugin-explain',
     'chaos',
     'life',
-    'slow-platform',
   ].map(acceptance),
   // The GitOps tests use whichever operator is installed.
   { name: 'gitops', commands: [['test/tools/cluster/cli.ts', 'install'], ['test/acceptance/gitops/cli.ts']] },
