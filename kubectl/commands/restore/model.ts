@@ -109,7 +109,7 @@ export const findActiveRestore = (restores: readonly EtcdRestore[], cluster: str
 
 /** What each phase means for clients. The condition's message only repeats this unless the restore is blocked. */
 const describePhases = (source: Source): Readonly<Record<string, string>> => ({
-  Pending: 'The restore has not started',
+  Pending: 'Waiting for the operator to start the restore',
   Verifying: `Step 1 of 3: verifying the ${sourceNoun(source)} on a new volume. No member has stopped`,
   Switching: 'Step 2 of 3: replacing the data. The cluster is unavailable for a few seconds',
   Joining: 'Step 3 of 3: adding the other members. The cluster is serving the restored data',
