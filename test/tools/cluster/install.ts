@@ -10,7 +10,7 @@ import { functionName, runtimeName, systemNamespace } from '../../../scripts/rel
 import { waitForAdmission } from './admission.ts';
 import { type Cluster, CommandFailed } from './cluster.ts';
 import { type Registry, registryNamespace, startDemoRegistry } from './demo-registry.ts';
-import { registryForPods } from './layout.ts';
+import { operatorBuildDirectory, registryForPods } from './layout.ts';
 import { COMPONENT_TIMEOUT_MS } from './processes.ts';
 
 export type InstallOptions = {
@@ -84,8 +84,9 @@ async function install(cluster: Cluster, progress: Progress, timeoutMs: number):
 /** Builds the images and makes them available to the nodes and to Crossplane. */
 async function bringOperator(cluster: Cluster, progress: Progress): Promise<Installed> {
   const started = performance.now();
-  const runtime = await buildRuntime({ progress });
-  const pack = await buildFunctionPackage(cluster.crossplane, { progress });
+  const options = { progress, out: operatorBuildDirectory() };
+  const runtime = await buildRuntime(options);
+  const pack = await buildFunctionPackage(cluster.crossplane, options);
   progress(`built in ${secondsSince(started)}`);
 
   const loadStarted = performance.now();
@@ -173,7 +174,7 @@ async function isInRegistry(registry: string, { name, tag }: BuiltImage): Promis
 
 /** Writes the kustomization that a user needs to install other images than the released ones. */
 async function writeOverlay({ runtimeImage, functionPackage, functionImage }: Installed): Promise<string> {
-  const directory = join(root, 'build/install');
+  const directory = join(operatorBuildDirectory(), 'install');
   await mkdir(directory, { recursive: true });
   const set = (kind: string, name: string, path: string, value: unknown): object => ({
     target: { kind, name },
