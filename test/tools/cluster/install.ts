@@ -10,7 +10,7 @@ import { functionName, runtimeName, systemNamespace } from '../../../scripts/rel
 import { waitForAdmission } from './admission.ts';
 import { type Cluster, CommandFailed } from './cluster.ts';
 import { type Registry, registryNamespace, startDemoRegistry } from './demo-registry.ts';
-import { operatorBuildDirectory, registryForPods } from './layout.ts';
+import { registryForPods } from './layout.ts';
 import { COMPONENT_TIMEOUT_MS } from './processes.ts';
 
 export type InstallOptions = {
@@ -84,9 +84,8 @@ async function install(cluster: Cluster, progress: Progress, timeoutMs: number):
 /** Builds the images and makes them available to the nodes and to Crossplane. */
 async function bringOperator(cluster: Cluster, progress: Progress): Promise<Installed> {
   const started = performance.now();
-  const options = { progress, out: operatorBuildDirectory() };
-  const runtime = await buildRuntime(options);
-  const pack = await buildFunctionPackage(cluster.crossplane, options);
+  const runtime = await buildRuntime({ progress });
+  const pack = await buildFunctionPackage(cluster.crossplane, { progress });
   progress(`built in ${secondsSince(started)}`);
 
   const loadStarted = performance.now();
@@ -174,7 +173,7 @@ async function isInRegistry(registry: string, { name, tag }: BuiltImage): Promis
 
 /** Writes the kustomization that a user needs to install other images than the released ones. */
 async function writeOverlay({ runtimeImage, functionPackage, functionImage }: Installed): Promise<string> {
-  const directory = join(operatorBuildDirectory(), 'install');
+  const directory = join(root, 'build/install');
   await mkdir(directory, { recursive: true });
   const set = (kind: string, name: string, path: string, value: unknown): object => ({
     target: { kind, name },

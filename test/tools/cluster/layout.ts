@@ -1,22 +1,11 @@
 import { join } from 'node:path';
-import { root } from '../runner/suites.ts';
 import type { Daemon } from './processes.ts';
 
-/** The variable with which `isolated.ts` names its cluster, whose files and cgroups must differ from those of others. */
-export const ISOLATED = 'ETCD_OPERATOR_ISOLATED';
-
-const isolatedName = process.env[ISOLATED];
-const suffix = isolatedName === undefined ? '' : `-${isolatedName}`;
-
 /**
- * The state directory of the running cluster. It is independent of the cache, because a network namespace has only one
- * bridge and address range for the cluster, whichever cache is in use.
+ * The state directory of the running cluster. It is independent of the cache, because a machine has only one bridge,
+ * address range and cgroup for the cluster, whichever cache is in use.
  */
-export const stateDirectory = `/var/lib/etcd-operator-cluster${suffix}`;
-
-/** Where the operator is built. Isolated clusters cannot share it, because locks do not cross network namespaces. */
-export const operatorBuildDirectory = (name = isolatedName): string =>
-  join(root, 'build', name === undefined ? '' : `isolated/${name}`);
+export const stateDirectory = '/var/lib/etcd-operator-cluster';
 
 /** The network bridge. The nodes have the addresses 10.89.0.11 to .13, their Pods 10.244.1.0/24 to 10.244.3.0/24. */
 export const bridge = 'etcdop0';
@@ -41,7 +30,7 @@ export const serviceAddress = (host: number): string => (isIPv6 ? `fd89:96::${ho
 export const dnsAddress = serviceAddress(10);
 
 /** The control group that contains the groups of all nodes. */
-export const controlGroup = `etcd-operator${suffix}`;
+export const controlGroup = 'etcd-operator';
 
 export const nodeNames = ['n1', 'n2', 'n3'] as const;
 export type NodeName = (typeof nodeNames)[number];

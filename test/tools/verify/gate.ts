@@ -13,19 +13,13 @@ export type Suite = {
 
 const acceptance = (name: string): Suite => ({ name, commands: [['test/acceptance/cli.ts', name]] });
 
-/** An acceptance test on a cluster of its own. */
-const isolated = (name: string): Suite => ({
-  name,
-  commands: [['test/tools/cluster/isolated.ts', name, 'test/acceptance/cli.ts', name]],
-});
-
 const part = (name: string): Suite => ({ name, commands: [['test/run.ts', '--variants', name]] });
+
+const inLane = (lane: number, ...suites: readonly Suite[]): Suite[] => suites.map((suite) => ({ ...suite, lane }));
 
 /** Suites that keep to their own namespaces, mostly wait, and do not depend on how long a canary is watched. */
 const sideBySide = (...lanes: readonly (readonly Suite[])[]): Suite[] =>
-  lanes.flatMap((suites, lane) => suites.map((suite) => ({ ...suite, lane, env: SHORT_WAITS })));
-
-const inLane = (lane: number, ...suites: readonly Suite[]): Suite[] => suites.map((suite) => ({ ...suite, lane }));
+  lanes.flatMap((suites, lane) => inLane(lane, ...suites)).map((suite) => ({ ...suite, env: SHORT_WAITS }));
 
 const model: Suite = { name: 'model', commands: [['test/simulated/model/cli.ts', '--gate']] };
 
@@ -42,22 +36,6 @@ const archiveSoak: Suite = {
       `${file} / seed ${seed}`,
     ]),
   ),
-};
-
-/** The GitOps tests use whichever operator is installed. */
-const gitops: Suite = {
-  name: 'gitops',
-  commands: [['test/tools/cluster/cli.ts', 'install'], ['test/acceptance/gitops/cli.ts']],
-};
-
-const restrictedIPv6: Suite = {
-  name: 'restricted-ipv6',
-  commands: [
-    ['test/tools/cluster/cli.ts', 'up', '--with', 's3'],
-    ['test/tools/cluster/cli.ts', 'install'],
-    ['test/tools/runner/cli.ts', 'test/e2e/restricted/lifecycle.test.ts'],
-  ],
-  env: { ETCD_OPERATOR_IPV6: '1' },
 };
 
 export const gate: readonly Suite[] = [
@@ -96,19 +74,36 @@ export const gate: readonly Suite[] = [
       acceptance,
     ),
   ),
-  // These measure time, or fill the CPUs.
-  ...['takeover', 'slow-member', 'bad-commits', 'sequences', 'plugin-explain', 'chaos', 'life'].map(acceptance),
-  // These need a whole cluster or the operator's own waits, but little CPU time and no download.
-  ...inLane(0, ...['runbooks', 'drill', 'default-deny', 'calm', 'policy-waves'].map(isolated)),
-  ...inLane(
-    1,
-    // These disturb nodes, the network, Crossplane or the operator.
-    ...['local-faults', 'stale-status', 'drain-without-quorum', 'shards'].map(acceptance),
-    ...['takeover-kills', 'disaster-recovery', 'pages'].map(acceptance),
-    gitops,
-    // These replace the cluster.
-    ...['admission-startup', 'operator-upgrade', 'release', 'demo', 'first-run', 'install'].map(acceptance),
-    { ...acceptance('install'), name: 'install-oldest', env: { ETCD_OPERATOR_KUBERNETES: oldestKubernetes } },
-    restrictedIPv6,
-  ),
+  // These measure time, fill the CPUs, or need the operator's own waits.
+  ...['takeover', 'slow-member', 'calm', 'policy-waves', 'bad-commits', 'sequences'].map(acceptance),
+  // These disturb nodes, the network, Crossplane or the operator.
+  ...[
+    'local-faults',
+    'default-deny',
+    'drill',
+    'stale-status',
+    'drain-without-quorum',
+    'shards',
+    'takeover-kills',
+    'disaster-recovery',
+    'pages',
+    'runbooks',
+    'plugin-explain',
+    'chaos',
+    'life',
+  ].map(acceptance),
+  // The GitOps tests use whichever operator is installed.
+  { name: 'gitops', commands: [['test/tools/cluster/cli.ts', 'install'], ['test/acceptance/gitops/cli.ts']] },
+  // These replace the cluster.
+  ...['admission-startup', 'operator-upgrade', 'release', 'demo', 'first-run', 'install'].map(acceptance),
+  { ...acceptance('install'), name: 'install-oldest', env: { ETCD_OPERATOR_KUBERNETES: oldestKubernetes } },
+  {
+    name: 'restricted-ipv6',
+    commands: [
+      ['test/tools/cluster/cli.ts', 'up', '--with', 's3'],
+      ['test/tools/cluster/cli.ts', 'install'],
+      ['test/tools/runner/cli.ts', 'test/e2e/restricted/lifecycle.test.ts'],
+    ],
+    env: { ETCD_OPERATOR_IPV6: '1' },
+  },
 ];
