@@ -1,6 +1,6 @@
 /** Runs the demo against a cluster that it can access only through a kubeconfig, as with kind. */
 import assert from 'node:assert/strict';
-import { copyFile, mkdtempDisposable } from 'node:fs/promises';
+import { copyFile, mkdtempDisposable, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -10,6 +10,7 @@ import { sharedLibraries, writeImageArchive } from '../../../scripts/release/ima
 import { allKinds, useNamespace } from '../../e2e/support/namespace.ts';
 import { registryImage, registryNamespace } from '../../tools/cluster/demo-registry.ts';
 import { down } from '../../tools/cluster/lifecycle.ts';
+import { registryConfigDir } from '../../tools/cluster/node.ts';
 import { freshCluster, onlyLocal } from '../support/releases.ts';
 
 /**
@@ -34,6 +35,8 @@ async function writeRegistryImage(archive: string): Promise<void> {
 test('the demo starts a registry if none is configured, and Pods cannot push to it', onlyLocal, async (t) => {
   t.after(() => down());
   const ns = await freshCluster();
+  // As on kind, the nodes must use containerd's defaults, instead of asking the local registry for every image.
+  await rm(registryConfigDir, { recursive: true });
   await using directory = await mkdtempDisposable(join(tmpdir(), 'demo-'));
   const [archive, kubeconfig] = [join(directory.path, 'registry.tar'), join(directory.path, 'kubeconfig')];
   await writeRegistryImage(archive);

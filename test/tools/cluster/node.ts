@@ -47,7 +47,7 @@ import { isSlow, SERVICE_SYNC_SECONDS } from './slow/settings.ts';
 export type NodeProgram = 'containerd' | 'kubelet' | 'kube-proxy';
 export const nodePrograms: readonly NodeProgram[] = ['containerd', 'kubelet', 'kube-proxy'];
 
-const registryConfigDir = join(configDirectory, 'registries');
+export const registryConfigDir = join(configDirectory, 'registries');
 
 /** Returns the host PID of the node's PID 1, or undefined if the node is powered off. */
 export async function nodeInit(node: NodeName): Promise<number | undefined> {
