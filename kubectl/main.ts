@@ -10,6 +10,7 @@ import { createKube } from '../runtime/adapters/kube/kube-client.ts';
 import { getFromPod } from '../runtime/adapters/kube/request.ts';
 import { isKubeError } from '../runtime/ports/kube.ts';
 import { connect } from './access/access.ts';
+import { execOutput } from './access/exec-output.ts';
 import type { AccessFlags } from './access/kubeconfig.ts';
 import {
   kubectlArguments,
@@ -22,6 +23,7 @@ import {
 import type { CommandContext, Connection } from './cli/command.ts';
 import { complete } from './cli/complete.ts';
 import { save } from './cli/save.ts';
+import { execArgs } from './cli/temporary-pod.ts';
 import { readFiles } from './files/read.ts';
 import { type Flags, grammar, runProgram } from './program.ts';
 
@@ -55,6 +57,8 @@ const pause = (ms: number): Promise<void> =>
 const connectionFor = async (flags: Flags, canPrompt: boolean): Promise<Connection> => {
   const { access, namespace } = await connect(flags, env, canPrompt);
   const config = { access, userAgent: `kubectl-etcd/${release.version}`, pauseWhenBusy: pause };
+  const stream: Connection['stream'] = (args) =>
+    streamKubectl(kubectlArguments(flags, namespace, args), abortController.signal);
   return {
     kube: createKube(config),
     namespace,
@@ -65,7 +69,8 @@ const connectionFor = async (flags: Flags, canPrompt: boolean): Promise<Connecti
       getFromPod(config, { namespace: of, name, port: PORTS.metrics, path: 'metrics' }, options),
     run: (args, readsInput) => runKubectl(kubectlArguments(flags, namespace, args), readsInput, abortController.signal),
     read: (args) => readKubectl(kubectlArguments(flags, namespace, args), abortController.signal),
-    stream: (args) => streamKubectl(kubectlArguments(flags, namespace, args), abortController.signal),
+    stream,
+    exec: (pod, container, command) => execOutput((all) => stream(execArgs(pod, container, false, all)), command),
     ask: (args, input) => runKubectlWithInput(kubectlArguments(flags, namespace, args), input, abortController.signal),
   };
 };

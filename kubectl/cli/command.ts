@@ -3,7 +3,9 @@
  * Read-only commands are built with {@link reporting}, which handles `-o`, exit codes, control characters and, if the
  * command declares the flag, `--watch`.
  */
+
 import type { CallOptions, Kube } from '../../runtime/ports/kube.ts';
+import type { NodeCommand } from '../access/exec-output.ts';
 import type { Kubectl } from '../advice/actions.ts';
 import type { ExitCode } from '../cluster/health.ts';
 import type { TextFile } from '../files/read.ts';
@@ -56,6 +58,8 @@ export type Connection = {
   read(args: readonly string[]): Promise<string | undefined>;
   /** Runs kubectl and streams its output. Throws at the end of the stream if kubectl failed. */
   stream(args: readonly string[]): AsyncIterable<Uint8Array>;
+  /** Runs a command in a temporary Pod and streams its output. Throws at the end if it failed or is incomplete. */
+  exec(pod: string, container: string, command: NodeCommand): AsyncIterable<Uint8Array>;
   /** Runs kubectl with `input` on stdin and returns its output and error message. */
   ask(args: readonly string[], input: string): Promise<{ readonly stdout: string; readonly stderr: string }>;
 };

@@ -9,6 +9,7 @@ import { type Kube, KubeError, resources } from '../../runtime/ports/kube.ts';
 import { type InProcessKube, kubeInProcess } from '../../test/tools/fakes/fake-kube-in-process.ts';
 import { fakeKubeStore, type Store } from '../../test/tools/fakes/fake-kube-store.ts';
 import type { Command, CommandArgs, CommandContext, Connection, Output } from '../cli/command.ts';
+import { execArgs } from '../cli/temporary-pod.ts';
 import { readFiles } from '../files/read.ts';
 
 export const NAMESPACE = 'team-a';
@@ -123,6 +124,8 @@ export const runAs = async (
       metrics,
       run: () => assert.fail('kubectl is not needed'),
       stream: (args) => sent?.(args) ?? assert.fail('no stream is expected'),
+      exec: (pod, container, command) =>
+        sent?.(execArgs(pod, container, false, command)) ?? assert.fail('no command is expected'),
       read: async (args) => kubectl?.(args.join(' ')),
       ask: async (args, input) =>
         withInput?.(args.join(' '), input) ?? assert.fail('no kubectl call with stdin is expected'),

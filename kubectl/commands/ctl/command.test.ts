@@ -54,6 +54,7 @@ const call = (line: string, run: (args: readonly string[]) => Promise<number>, o
       run,
       read: () => assert.fail('nothing is read by kubectl'),
       stream: () => assert.fail('nothing is read by kubectl'),
+      exec: () => assert.fail('nothing is read by kubectl'),
       ask: () => assert.fail('nothing is read by kubectl'),
     }),
   };

@@ -130,7 +130,7 @@ describe('kubectl etcd history', () => {
   });
 
   it('points to the same prefix in an earlier history if the agent fails', async () => {
-    const sent = () => new Readable().destroy(new Error('x contains no archive\ncommand terminated with exit code 1'));
+    const sent = () => new Readable().destroy(new Error('x contains no archive'));
     await assert.rejects(
       run(withArchiver({ quorum: RESTORED }), { rest: ['/a b'] }, { sent }),
       /no archive\nTo list .* history demo '\/a b' --cluster-id c0$/,
@@ -159,7 +159,6 @@ describe('kubectl etcd history', () => {
     const { code, output } = await run(withArchiver(), {}, sending({ truncated: true, skipped: ['x is damaged'] }));
     assert.equal(code, 1);
     assert.match(output, /Not read +x is damaged\n.*raise --limit or add --until 2026-01-01T00:20:00Z/);
-    await assert.rejects(run(withArchiver(), {}, { sent: () => Readable.from(['{"entr']) }), /output was incomplete/);
     const sent = () => new Readable().destroy(new Error('StoreAccessDenied: no'));
     await assert.rejects(run(withArchiver(), {}, { sent }), /Cannot read the archive. StoreAccessDenied/);
   });

@@ -12,7 +12,7 @@ import { type Command, type CommandArgs, type CommandContext, reporting } from '
 import { CommandError } from '../../cli/command-error.ts';
 import { createReader, readCluster } from '../../cli/read.ts';
 import { buildStorePod, STORE_POD_OPTIONS } from '../../cli/store-pod.ts';
-import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
+import { runInTemporaryPod } from '../../cli/temporary-pod.ts';
 import { ARCHIVE_GUIDE, observedArchive } from '../../cluster/archive.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { newestUsable } from '../../cluster/status.ts';
@@ -80,15 +80,11 @@ const buildHistoryPod = async (
 
 const readFrom = async (ctx: CommandContext, pod: string, alternatives: readonly Action[]): Promise<History> => {
   const { HISTORY_EXEC } = await import('../../lazy.ts');
-  const { stream } = await ctx.connect();
-  const output = stream(execArgs(pod, HISTORY_EXEC.container, false, HISTORY_EXEC.command));
+  const { exec } = await ctx.connect();
+  const output = exec(pod, HISTORY_EXEC.container, HISTORY_EXEC.command);
   return (await json(output).catch((error: Error) => {
-    // kubectl can truncate a stream without an error.
-    const why = error instanceof SyntaxError ? 'The output was incomplete. Run the command again.' : error.message;
-    // The exit code that kubectl appends is useful only if the agent printed nothing.
-    const cause = sanitize(why.replace(/\s+command terminated with exit code 1\s*$/, ''));
     const hints = alternatives.map(({ purpose, command }) => `\nTo ${purpose}: ${command}`);
-    throw new CommandError(`Cannot read the archive. ${cause}${hints.join('')}`);
+    throw new CommandError(`Cannot read the archive. ${sanitize(error.message)}${hints.join('')}`);
   })) as History;
 };
 

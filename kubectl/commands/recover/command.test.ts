@@ -81,6 +81,7 @@ const run = async (harness: Harness, { answer, options = {}, leavesAt, atFirst }
       run: () => assert.fail('kubectl is not needed'),
       read: () => assert.fail('kubectl is not needed'),
       stream: () => assert.fail('kubectl is not needed'),
+      exec: () => assert.fail('kubectl is not needed'),
       ask: () => assert.fail('kubectl is not needed'),
     }),
   };

@@ -6,7 +6,7 @@ import { formatBytes } from '../../../api/util/bytes.ts';
 import { type Command, type CommandArgs, type CommandContext, reporting } from '../../cli/command.ts';
 import { CommandError } from '../../cli/command-error.ts';
 import { buildStorePod, STORE_POD_OPTIONS } from '../../cli/store-pod.ts';
-import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
+import { runInTemporaryPod } from '../../cli/temporary-pod.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
 import { labelled, type Page, sections } from '../../util/terminal.ts';
 import { readSnapshot } from './command.ts';
@@ -38,7 +38,7 @@ const buildDownloadPod = async (ctx: CommandContext, name: string, options: Comm
   });
 };
 
-/** Verifies the digest at the end of every etcd snapshot, because kubectl can truncate a stream without an error. */
+/** Verifies the digest at the end of every etcd snapshot. */
 export const saveVerified = async (
   ctx: CommandContext,
   bytes: AsyncIterable<Uint8Array>,
@@ -57,8 +57,8 @@ export const saveVerified = async (
 
 const saveFrom = async (ctx: CommandContext, pod: string, path: string): Promise<Saved> => {
   const { container, command } = (await import('../../lazy.ts')).SEND_EXEC;
-  const { stream } = await ctx.connect();
-  return await saveVerified(ctx, stream(execArgs(pod, container, false, command)), path).catch((error: Error) => {
+  const { exec } = await ctx.connect();
+  return await saveVerified(ctx, exec(pod, container, command), path).catch((error: Error) => {
     throw new CommandError(`No file was written. ${error.message}`);
   });
 };

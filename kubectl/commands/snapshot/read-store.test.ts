@@ -235,7 +235,6 @@ describe('the listing of a store', () => {
       [viewer, {}, /pods is forbidden/],
       [api, failing('StoreUnreachable: \u001b[2Jtimeout'), /StoreUnreachable/],
       [api, failing('unknown command'), /runtime:2, which must not be older/],
-      [api, { sent: () => Readable.from([Buffer.from('{"histories":[')]) }, /incomplete/],
       [api, holding(history('c1; reboot')), /does not understand/],
       [api, holding({ clusterID: 'c1' }), /does not understand/],
     ] as const) {

@@ -14,7 +14,7 @@ import { CommandError } from '../../cli/command-error.ts';
 import { createReader, type Reader, tryRead } from '../../cli/read.ts';
 import { readInstalled } from '../../cli/read-installed.ts';
 import { buildStorePod } from '../../cli/store-pod.ts';
-import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
+import { runInTemporaryPod } from '../../cli/temporary-pod.ts';
 import { ifKnown, missingIn, type ObservedCluster } from '../../cluster/observed.ts';
 import { newestUsable } from '../../cluster/status.ts';
 import {
@@ -85,15 +85,12 @@ const readBackups = async (
   });
   if (ctx.redraws && ctx.output === 'text') ctx.printError('Reading the backup destination; --no-store skips this.');
   const found = await runInTemporaryPod(ctx, pod, 'Reading it needs a temporary Pod.', () =>
-    readOutput(connection.stream(execArgs(own, BACKUPS_EXEC.container, false, BACKUPS_EXEC.command))).catch(
-      (error: Error) => {
-        // kubectl can truncate a stream without an error.
-        if (error instanceof SyntaxError) throw new CommandError('The output was incomplete. Run the command again.');
-        const cause = error.message.replace(/\s+command terminated with exit code 1\s*$/, '');
-        const image = pod.spec?.containers[0]?.image;
-        throw new CommandError(`The Pod failed: ${cause} (image ${image}, which must not be older than this plugin)`);
-      },
-    ),
+    readOutput(connection.exec(own, BACKUPS_EXEC.container, BACKUPS_EXEC.command)).catch((error: Error) => {
+      const image = pod.spec?.containers[0]?.image;
+      throw new CommandError(
+        `The Pod failed: ${error.message} (image ${image}, which must not be older than this plugin)`,
+      );
+    }),
   );
   if (isStoredBackups(found, destination)) return found;
   throw new CommandError('The Pod printed a listing that this version of the plugin does not understand.');

@@ -9,7 +9,7 @@ import { CommandError } from '../../cli/command-error.ts';
 import { createReader, tryRead } from '../../cli/read.ts';
 import { SaveError } from '../../cli/save.ts';
 import { buildStorePod } from '../../cli/store-pod.ts';
-import { execArgs, runInTemporaryPod } from '../../cli/temporary-pod.ts';
+import { runInTemporaryPod } from '../../cli/temporary-pod.ts';
 import { isRunning } from '../../cluster/etcdctl-pod.ts';
 import { ifKnown, type ObservedCluster } from '../../cluster/observed.ts';
 import { OUTPUT_VERSION } from '../../cluster/status.ts';
@@ -96,9 +96,9 @@ const saveFromVolume = async (ctx: CommandContext, target: Target, options: Comm
     recorded: () => ({ agentImage }),
     build: ({ image, nodeName }, source) => readerPod({ name, member, volume, image, node, nodeName }, source),
   });
-  const { stream } = await ctx.connect();
+  const { exec } = await ctx.connect();
   return await runInTemporaryPod(ctx, pod, 'Reading it needs a temporary Pod.', (own) =>
-    saveVerified(ctx, stream(execArgs(own, READER, false, readerCommand(node, volume))), path),
+    saveVerified(ctx, exec(own, READER, readerCommand(node, volume)), path),
   );
 };
 

@@ -5,6 +5,7 @@ import { type HelperSource, helperPod } from '../../../api/helper-pod.ts';
 import { helperResources } from '../../../api/helper-resources.ts';
 import { API_VERSION, DATA_MOUNT, DATA_VOLUME } from '../../../api/names.ts';
 import { omitUndefined } from '../../../api/util/omit-undefined.ts';
+import type { NodeCommand } from '../../access/exec-output.ts';
 
 export const READER = 'reader';
 /** Limits how long the Pod holds the volume if the plugin is killed before deleting it. */
@@ -25,7 +26,7 @@ require('node:stream/promises').pipeline(async function* () {
 }, process.stdout).catch((error) => { console.error(error.message); process.exit(1); });`;
 
 /** `node` is the path of Node.js in the operator's image. A member's data directory has the name of its volume. */
-export const readerCommand = (node: string, volume: string): string[] => [
+export const readerCommand = (node: string, volume: string): NodeCommand => [
   node,
   '--eval',
   PRINT_DATABASE,

@@ -63,6 +63,7 @@ const createContext = (kube: Kube, metrics: () => string = forbidden): CommandCo
       run: () => assert.fail('kubectl is not needed'),
       read: () => assert.fail('kubectl is not needed'),
       stream: () => assert.fail('kubectl is not needed'),
+      exec: () => assert.fail('kubectl is not needed'),
       ask: () => assert.fail('kubectl is not needed'),
     }),
   };

@@ -69,6 +69,7 @@ export const gate: readonly Suite[] = [
       'deleted-by-mistake',
       'production-cluster',
       'web-identity',
+      'plugin-slow-link',
     ].map(acceptance),
     ['growth', 'composition', 'etcd-upgrade', 'moves', 'constraints', 'silent-corruption', 'default-quota'].map(
       acceptance,
