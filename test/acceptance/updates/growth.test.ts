@@ -50,15 +50,32 @@ test(
         client.close();
       }
     };
+    const lastQuota = quotaForVolume(1024 * MIB);
+    /** The smallest quota among the members, because that one raises the alarm. */
+    let quota = firstQuota;
+    const readQuota = async (): Promise<void> => {
+      const answers = endpoints.members().map(async ({ ip }) => {
+        const client = createMemberClient({ url: addressURL('http', ip, PORTS.client) });
+        const status = await client.status().catch(() => undefined);
+        client.close();
+        return Number(status?.dbSizeQuota ?? quota);
+      });
+      if (answers.length === 3) quota = Math.min(...(await Promise.all(answers)));
+    };
+    const hasRoom = async (): Promise<void> => {
+      await readQuota();
+      if (quota < lastQuota && written * MIB >= 0.75 * quota) notYet(`the quota is still ${quota / MIB} MiB`);
+    };
     const isWarned = async (): Promise<boolean> => {
       const cluster = await getCluster(ns, 'demo');
-      const isAtCeiling = cluster.status?.growth?.quotaBackendBytes === quotaForVolume(1024 * MIB);
+      const isAtCeiling = cluster.status?.growth?.quotaBackendBytes === lastQuota;
       return isAtCeiling && written * MIB > 5 * firstQuota && conditionOf(cluster, 'Degraded')?.reason === 'SpaceLow';
     };
     while (!(await isWarned())) {
+      // A growth starts at 60% of the quota. The writer continues into it, but does not outrun it on a busy machine.
+      await eventually('every member has room for more', hasRoom, WAIT);
       await writeOne();
-      // The last 40% of the quota must last through a growth, which takes a minute on a busy machine.
-      await pause((120_000 * MIB) / (0.4 * Math.max(firstQuota, 2 * written * MIB)));
+      await pause((200_000 * MIB) / quota);
     }
     t.diagnostic(`${written} MiB were written; the first quota was ${firstQuota / MIB} MiB`);
     const sizes = (name: string) =>
