@@ -68,10 +68,16 @@ const connectionFor = async (flags: Flags, canPrompt: boolean): Promise<Connecti
     metrics: (of, name, options) =>
       getFromPod(config, { namespace: of, name, port: PORTS.metrics, path: 'metrics' }, options),
     run: (args, readsInput) => runKubectl(kubectlArguments(flags, namespace, args), readsInput, abortController.signal),
-    read: (args) => readKubectl(kubectlArguments(flags, namespace, args), abortController.signal),
+    read: (args) => readKubectl(kubectlArguments(flags, namespace, args), abortController.signal, flags.requestTimeout),
     stream,
     exec: (pod, container, command) => execOutput((all) => stream(execArgs(pod, container, false, all)), command),
-    ask: (args, input) => runKubectlWithInput(kubectlArguments(flags, namespace, args), input, abortController.signal),
+    ask: (args, input) =>
+      runKubectlWithInput(
+        kubectlArguments(flags, namespace, args),
+        input,
+        abortController.signal,
+        flags.requestTimeout,
+      ),
   };
 };
 

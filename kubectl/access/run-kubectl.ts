@@ -49,16 +49,26 @@ export const runKubectl = async (
 
 /** Bounds the output, because a Pod may write indefinitely. */
 const MAX_CHARACTERS = 1_000_000;
-const MAX_DURATION_MS = 15_000;
+const READ_MS = 15_000;
+/** Before it sends a manifest, kubectl may download the OpenAPI document, which is slow with many CRDs. */
+const WRITE_MS = 60_000;
+
+/** The plugin applies `--request-timeout` itself, because that flag makes kubectl ignore a Pod's ServiceAccount. */
+const withDeadline = (signal: AbortSignal, atLeastMs: number, requestTimeoutMs = 0): AbortSignal =>
+  AbortSignal.any([signal, AbortSignal.timeout(Math.max(atLeastMs, requestTimeoutMs))]);
 
 /**
  * Returns kubectl's stdout, even if it fails afterwards, or undefined if it fails without output. Its stderr is
  * discarded.
  */
-export const readKubectl = async (args: readonly string[], signal: AbortSignal): Promise<string | undefined> => {
+export const readKubectl = async (
+  args: readonly string[],
+  signal: AbortSignal,
+  requestTimeoutMs: number | undefined,
+): Promise<string | undefined> => {
   const child = spawn('kubectl', args, {
     stdio: ['ignore', 'pipe', 'ignore'],
-    signal: AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]),
+    signal: withDeadline(signal, READ_MS, requestTimeoutMs),
   });
   const code = new Promise((resolve) => child.once('close', resolve));
   // Without a listener, a failure to spawn would crash this process.
@@ -82,8 +92,9 @@ export const runKubectlWithInput = async (
   args: readonly string[],
   input: string,
   signal: AbortSignal,
+  requestTimeoutMs: number | undefined,
 ): Promise<{ readonly stdout: string; readonly stderr: string }> => {
-  const child = spawn('kubectl', args, { signal: AbortSignal.any([signal, AbortSignal.timeout(MAX_DURATION_MS)]) });
+  const child = spawn('kubectl', args, { signal: withDeadline(signal, WRITE_MS, requestTimeoutMs) });
   const failed = new Promise<never>((_, reject) => child.once('error', reject));
   // kubectl may exit before reading all input, in which case its own error is the one to report.
   child.stdin.on('error', () => {});
@@ -93,7 +104,9 @@ export const runKubectlWithInput = async (
     return { stdout, stderr };
   } catch (error) {
     if (error instanceof Error && error.name === 'AbortError') {
-      throw new KubeconfigError('kubectl timed out waiting for the API server.');
+      throw new KubeconfigError(
+        'kubectl timed out waiting for the API server. To wait longer, add --request-timeout=5m.',
+      );
     }
     throw new KubeconfigError(NO_KUBECTL);
   }

@@ -1,4 +1,4 @@
-/** Downloads through a kubectl whose output is read slowly, as over a VPN. */
+/** Runs the plugin through a kubectl that is slow, as over a VPN. */
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -39,5 +39,25 @@ test(
     await type('kubectl etcd snapshot take demo large', /is complete/);
     await type('PATH=$HOME/slow:$PATH kubectl-etcd snapshot download large', /Checksum verified/);
     await type('PATH=$HOME/slow:$PATH kubectl-etcd snapshot save demo-0 -o json', /"from": "volume"/);
+  }),
+);
+
+/** It takes as long as the first download of the OpenAPI document from a busy API server with many CRDs. */
+const LATE_KUBECTL = `#!/bin/sh
+sleep 16
+PATH=\${PATH#*:}
+exec kubectl "$@"
+`;
+
+test(
+  'a dry run outlasts a slow API server, and --request-timeout extends the wait for logs',
+  inNamespace('late-answer', async (ns, t) => {
+    await ns.apply(etcdCluster('demo', { replicas: 1 }));
+    await ready(ns, 'demo', { deadlineMs: 240_000 });
+    const { directory, type } = await openTerminal(ns, t);
+    await mkdir(join(directory, 'late'));
+    await writeFile(join(directory, 'late/kubectl'), LATE_KUBECTL, { mode: 0o755 });
+    await type('PATH=$HOME/late:$PATH kubectl-etcd logs demo --request-timeout 1m', /demo-0 /);
+    await type('PATH=$HOME/late:$PATH kubectl-etcd plan demo replicas=3', /demo-2/);
   }),
 );
