@@ -68,9 +68,17 @@ test('lanes run at the same time, and a suite without one runs alone', async (t)
 
 test('no result is recorded if the files change meanwhile', async (t) => {
   const checkout = await (await createRepository(t))();
-  const suites = [suite('a', 'fs.writeFileSync("edited", "")')];
+  const suites = [suite('a', 'fs.appendFileSync(".gitignore", " ")')];
   await assert.rejects(runRemaining(checkout, suites, quiet), /Commit or stash/);
   assert.match((await summarize(checkout, suites)).table, /not run/);
+});
+
+test("a tool's temporary file does not void a result, but no run starts beside an untracked file", async (t) => {
+  const checkout = await (await createRepository(t))();
+  const suites = [suite('a', 'fs.writeFileSync("temporary", "")')];
+  await runRemaining(checkout, suites, quiet);
+  assert.equal((await summarize(checkout, suites)).isComplete, true);
+  await assert.rejects(readCheckout(checkout.root), /Commit or stash/);
 });
 
 test('the table shows the skips and retries of a suite that passed', async (t) => {

@@ -22,8 +22,8 @@ type Result = {
 export type Checkout = { readonly root: string; readonly commit: string };
 
 /** @throws if the files differ from the commit, because a result would then say nothing about it */
-export async function readCheckout(root: string): Promise<Checkout> {
-  const changes = await run(['git', 'status', '--porcelain'], { cwd: root });
+export async function readCheckout(root: string, untracked: 'normal' | 'no' = 'normal'): Promise<Checkout> {
+  const changes = await run(['git', 'status', '--porcelain', `--untracked-files=${untracked}`], { cwd: root });
   if (changes !== '') throw new Error(`Results are recorded for a commit. Commit or stash these changes:\n${changes}`);
   return { root, commit: (await run(['git', 'rev-parse', 'HEAD'], { cwd: root })).trim() };
 }
@@ -65,7 +65,8 @@ async function runUnlessPassed(checkout: Checkout, suite: Suite, progress: Progr
   const started = performance.now();
   const { result, notes } = await runSuite(checkout, suite, `${path}.${attempts}`);
   const seconds = Math.round((performance.now() - started) / 1_000);
-  if ((await readCheckout(root)).commit !== commit)
+  // A suite in another lane may have temporary files in the tree, as the site's build does.
+  if ((await readCheckout(root, 'no')).commit !== commit)
     throw new Error(`The commit changed while ${suite.name} was running, so its result was not recorded.`);
   await writeFile(`${path}.tmp`, JSON.stringify({ commit, result, seconds, attempts, notes } satisfies Result));
   await rename(`${path}.tmp`, `${path}.json`);
