@@ -45,7 +45,7 @@ export const gate: readonly Suite[] = [
   ...inLane(1, ...['unit', 'bundles', 'schema', 'golden', 'contract'].map(part), model, archiveSoak),
   ...['smoke', 'e2e', 'faults'].map(part),
   ...sideBySide(
-    ['site', 'versions', 'deploy', 'rendering', 'commands', 'idle-log', 'cloud-stores', 'applications'].map(acceptance),
+    ['site', 'deploy', 'rendering', 'commands', 'idle-log', 'cloud-stores', 'applications'].map(acceptance),
     // One lane, because a takeover looks for a running old operator in all namespaces.
     [
       'adoption',
@@ -76,7 +76,7 @@ export const gate: readonly Suite[] = [
     ),
   ),
   // These measure time, fill the CPUs, or need the operator's own waits.
-  ...['takeover', 'slow-member', 'calm', 'policy-waves', 'bad-commits', 'sequences'].map(acceptance),
+  ...['versions', 'takeover', 'slow-member', 'calm', 'policy-waves', 'bad-commits', 'sequences'].map(acceptance),
   // These disturb nodes, the network, Crossplane or the operator.
   ...[
     'local-faults',
