@@ -54,13 +54,15 @@ test(
     /** The smallest quota among the members, because that one raises the alarm. */
     let quota = firstQuota;
     const readQuota = async (): Promise<void> => {
-      const answers = endpoints.members().map(async ({ ip }) => {
+      const members = endpoints.members();
+      if (members.length < 3) return;
+      const answers = members.map(async ({ ip }) => {
         const client = createMemberClient({ url: addressURL('http', ip, PORTS.client) });
         const status = await client.status().catch(() => undefined);
         client.close();
         return Number(status?.dbSizeQuota ?? quota);
       });
-      if (answers.length === 3) quota = Math.min(...(await Promise.all(answers)));
+      quota = Math.min(...(await Promise.all(answers)));
     };
     const hasRoom = async (): Promise<void> => {
       await readQuota();
