@@ -1,6 +1,12 @@
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { GROUP, LABELS } from './names.ts';
 
+/**
+ * The key of a composed object. Crossplane records an object before it writes this annotation, and stops at a recorded
+ * one without it. So an object that exists before Crossplane first applies it needs the annotation in advance.
+ */
+export const KEY_ANNOTATION = 'crossplane.io/composition-resource-name';
+
 const OWNER_KINDS: readonly string[] = ['EtcdCluster', 'EtcdCertificateSet'];
 
 /**

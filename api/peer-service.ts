@@ -1,6 +1,8 @@
 import type { ServiceSpec } from 'kubernetes-types/core/v1.js';
 import { memberSelector, PORTS } from './names.ts';
 
+export const PEER_KEY = 'peer-service';
+
 /** The headless Service that gives the members their DNS names. */
 export const peerServiceSpec = (cluster: string): ServiceSpec => ({
   type: 'ClusterIP',

@@ -4,6 +4,7 @@
  */
 import type { NetworkPolicy, NetworkPolicyIngressRule } from 'kubernetes-types/networking/v1.js';
 import { PORTS } from '../../api/names.ts';
+import { PEER_KEY } from '../../api/peer-service.ts';
 import type { Reason } from '../../api/reasons.ts';
 import { toRequirements } from '../../api/selectors.ts';
 import type { Cluster } from './cluster.ts';
@@ -14,7 +15,6 @@ import type { RunFunctionRequest } from './protocol.ts';
 import { resolveTls } from './transport-security.ts';
 
 export const POLICY_KEY = 'network-policy';
-export const PEER_KEY = 'peer-service';
 
 const observedNetworkPolicy = (request: RunFunctionRequest): NetworkPolicy | undefined =>
   request.observed?.resources?.[POLICY_KEY]?.resource as NetworkPolicy | undefined;

@@ -11,13 +11,13 @@ import {
   peerServiceName,
   voterSelector,
 } from '../../api/names.ts';
-import { peerServiceSpec } from '../../api/peer-service.ts';
+import { PEER_KEY, peerServiceSpec } from '../../api/peer-service.ts';
 import { omitUndefined } from '../../api/util/omit-undefined.ts';
 import { acceptSpec } from '../composing/accepted.ts';
 import { buildMetadata } from '../composing/additional-metadata.ts';
 import { type Cluster, formatValue, parseCluster, RenderError } from '../composing/cluster.ts';
 import { isNonEmptyString, observedQuorum, ttlSeconds } from '../composing/cluster-state.ts';
-import { needsDefaultPolicy, PEER_KEY, POLICY_KEY } from '../composing/network-access.ts';
+import { needsDefaultPolicy, POLICY_KEY } from '../composing/network-access.ts';
 import type { Compose, Resource, RunFunctionRequest } from '../composing/protocol.ts';
 import { type Contribution, handleRenderErrors, respond } from '../composing/response.ts';
 import { isDeleting } from '../composing/slots.ts';

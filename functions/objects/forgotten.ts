@@ -7,7 +7,7 @@
  */
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.js';
 import { API_VERSION, externalServiceName, GROUP, LABELS } from '../../api/names.ts';
-import { belongsToCluster } from '../../api/ownership.ts';
+import { belongsToCluster, KEY_ANNOTATION } from '../../api/ownership.ts';
 import { annotationsOf, asRecord } from '../composing/cluster.ts';
 import { isNonEmptyString, observedQuorum, QUORUM_KEY, UNSETTLED_SECONDS } from '../composing/cluster-state.ts';
 import type {
@@ -23,7 +23,6 @@ import { composedObjects, idOf } from './composed.ts';
 
 /** Pipeline context key for the forgotten objects, by their keys in the Composition. */
 const FORGOTTEN_KEY = `${GROUP}/forgotten`;
-const KEY_ANNOTATION = 'crossplane.io/composition-resource-name';
 
 type Objects = { readonly [key: string]: Resource };
 

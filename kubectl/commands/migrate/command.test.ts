@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { adoptedVoterSelector, clusterLabels } from '../../../api/names.ts';
 import { OPEN_NETWORK_POLICY } from '../../../api/network-access.ts';
+import { KEY_ANNOTATION } from '../../../api/ownership.ts';
 import { peerServiceSpec } from '../../../api/peer-service.ts';
 import { KubeError } from '../../../runtime/ports/kube.ts';
 import { bitnami, createAll, ownedBy, PODS, plain } from '../../../test/acceptance/migration/sources.ts';
@@ -91,6 +92,7 @@ describe('kubectl etcd migrate', () => {
     assert.equal(spec.tls?.client?.serverSecretRef?.name, 'server');
     assert.equal(metadata.annotations?.['helm.sh/resource-policy'], 'keep');
     assert.deepEqual(world.get('service', 'mydb')?.spec, peerServiceSpec('mydb'));
+    assert.equal(world.get('service', 'mydb')?.metadata.annotations?.[KEY_ANNOTATION], 'peer-service');
     assert.equal(world.writes[world.writes.indexOf('delete Service mydb') + 1], 'create Service mydb');
     assert.deepEqual(
       world.writes.filter((write) => write.includes('other')),

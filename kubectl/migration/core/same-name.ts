@@ -3,7 +3,8 @@
  * headless Service, and a Service cannot become headless, so it is replaced.
  */
 import { clusterLabels, PORTS } from '../../../api/names.ts';
-import { peerServiceSpec } from '../../../api/peer-service.ts';
+import { KEY_ANNOTATION } from '../../../api/ownership.ts';
+import { PEER_KEY, peerServiceSpec } from '../../../api/peer-service.ts';
 import { apiVersionOf } from '../../../runtime/ports/kube.ts';
 import type { Plan, Planning } from './migration.ts';
 import { find, type Id, isOwnedBy, KINDS, type Live } from './objects.ts';
@@ -37,7 +38,8 @@ export const replaceService = (o: Observed): Step | undefined => {
   const old = replacedService(o.migration.plan);
   if (old === undefined) return undefined;
   const id: Id = { kind: 'service', name: old.name };
-  const body = { metadata: { labels: clusterLabels(old.name) }, spec: peerServiceSpec(old.name) };
+  const metadata = { labels: clusterLabels(old.name), annotations: { [KEY_ANNOTATION]: PEER_KEY } };
+  const body = { metadata, spec: peerServiceSpec(old.name) };
   // Checked again, because a stored plan can name any Service.
   const owners = find(o.objects, 'service', old.name)?.metadata.ownerReferences ?? [];
   const isOld = owners.some(

@@ -35,7 +35,7 @@ const createWithObstacles = async ({ ns, follow, until }: Session, spec: Partial
   await ns.apply(etcdCluster('demo', { ...spec, nodeSelector: { disk: 'none' } }));
   await until('Accepted', { reason: 'NameTaken' });
   assert.match(await follow('README', 'Find the affected cluster'), new RegExp(`${ns.namespace} +demo`));
-  await follow('change-stuck', 'A name is taken', { OBJECT: 'service/demo-client' });
+  await follow('change-stuck', 'A name is taken', { OBJECT: 'service/demo-client', KEY: 'client-service' });
 
   // The first Pod of such a cluster is the one that looks for earlier backups.
   const POD = searchPodName('demo', false);

@@ -1,6 +1,7 @@
 /** Unrelated objects have names that a cluster needs. They stay as they are, and the cluster continues without them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { KEY_ANNOTATION } from '../../../api/ownership.ts';
 import { variant } from '../../tools/variants.ts';
 import { createDocsRunner } from '../support/docs-runner.ts';
 import { condition, edit, etcdCluster, getCluster, ready } from '../support/etcd-cluster.ts';
@@ -55,10 +56,39 @@ test(
     const composed = await ns.kubectl(['get', 'networkpolicy', 'demo-members', '-o', 'json']);
     assert.match(composed, /snapshot-of/, 'the rest of the edit is applied');
 
-    await reader.follow('runbooks/change-stuck.md', 'A name is taken', { names: { OBJECT: policy } });
+    await reader.follow('runbooks/change-stuck.md', 'A name is taken', {
+      names: { OBJECT: policy, KEY: 'defragmentation' },
+    });
     await condition(() => getCluster(ns, 'demo'), 'Accepted', { status: 'True' }, SLOW);
     assert.equal((await getCluster(ns, 'demo')).status?.takenNames, undefined);
     assert.equal(await ns.kubectl(['get', policy, '-o', 'jsonpath={.metadata.ownerReferences[0].name}']), 'demo');
+  }),
+);
+
+variant(
+  'Crossplane continues after it has failed to apply an object that was handed over',
+  inNamespace('taken-failed', async (ns) => {
+    await using reader = await createDocsRunner(ns);
+    const demo = () => getCluster(ns, 'demo');
+    // It cannot become headless, so every attempt fails.
+    await ns.kubectl(['create', 'service', 'clusterip', 'demo', '--tcp=2379']);
+    await ns.apply(etcdCluster('demo', { replicas: 1 }));
+    await waitForTaken(ns, 'Service/demo');
+    const handOver = () =>
+      reader.follow('runbooks/change-stuck.md', 'A name is taken', {
+        names: { OBJECT: 'service/demo', KEY: 'peer-service' },
+      });
+    await handOver();
+    await condition(demo, 'Stalled', { status: 'True', reason: 'ObjectRefused' }, SLOW);
+
+    await ns.kubectl(['annotate', 'service/demo', `${KEY_ANNOTATION}-`]);
+    await edit(ns, 'demo', { defragmentation: {} });
+    await condition(demo, 'Synced', { status: 'False', pattern: /without required/ }, SLOW);
+    await handOver();
+    await condition(demo, 'Stalled', { status: 'True', reason: 'ObjectRefused' }, SLOW);
+
+    await ns.kubectl(['delete', 'service/demo']);
+    await ready(ns, 'demo', SLOW);
   }),
 );
 

@@ -11,6 +11,7 @@ import { OPERATOR_ACCOUNTS } from '../../../functions/policy/admission.ts';
 import { CommandFailed } from '../../tools/cluster/cluster.ts';
 import { cases } from '../../tools/variants.ts';
 import { etcdctl } from '../support/client.ts';
+import { createDocsRunner } from '../support/docs-runner.ts';
 import {
   condition,
   conditionOf,
@@ -71,6 +72,10 @@ describe('members created by another operator', () => {
               '--subresource=status',
               `--as=${OPERATOR_ACCOUNTS[0]}`,
             );
+            await using reader = await createDocsRunner(ns);
+            await reader.follow('guides/from-cozystack-operator.md', '# Migrating from cozystack/etcd-operator', {
+              names: { NAME: 'prod' },
+            });
           }
           const before = await assertUntouched(ns);
 
